@@ -47,6 +47,15 @@ final class LinuxProcess {
         return number("status", "VmRSS:") << 10;
     }
 
+    /// The files and sockets that this process has open.
+    static long openFiles() {
+        try (Stream<Path> open = Files.list(SELF.resolve("fd"))) {
+            return open.count();
+        } catch (IOException | UncheckedIOException e) {
+            return 0;
+        }
+    }
+
     private static long number(String file, String key) {
         try (Stream<String> lines = Files.lines(SELF.resolve(file))) {
             return lines.filter(line -> line.startsWith(key))

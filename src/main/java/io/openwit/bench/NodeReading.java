@@ -20,6 +20,9 @@ import io.openwit.telemetry.Metrics;
 /// @param cpuNanos CPU time of this process
 /// @param walLagBytes bytes of the WAL that its slowest follower has not processed at this moment
 /// @param residentBytes memory that this process occupies at this moment
+/// @param openFiles files and sockets that this process has open at this moment
+/// @param parquetFiles Parquet files at this moment
+/// @param pendingMillis age of the oldest landing file at this moment
 record NodeReading(
         long nanos,
         long acknowledgedRows,
@@ -34,7 +37,10 @@ record NodeReading(
         long writtenBytes,
         long cpuNanos,
         long walLagBytes,
-        long residentBytes) {
+        long residentBytes,
+        long openFiles,
+        long parquetFiles,
+        long pendingMillis) {
     static NodeReading of(NodeRuntime node, Signal signal) {
         Metrics metrics = node.metrics();
         return new NodeReading(
@@ -51,7 +57,10 @@ record NodeReading(
                 LinuxProcess.writtenBytes(),
                 ProcessCpu.nanos(),
                 node.followerLagBytes(),
-                LinuxProcess.residentBytes());
+                LinuxProcess.residentBytes(),
+                LinuxProcess.openFiles(),
+                (long) metrics.storageParquetFiles.get(),
+                (long) (metrics.storagePendingSeconds.get() * 1_000));
     }
 
     private static long storageBytes(Metrics metrics, String kind) {

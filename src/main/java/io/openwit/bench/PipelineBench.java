@@ -97,11 +97,10 @@ public final class PipelineBench implements AutoCloseable {
     /// Measures what the node sustains. Call [#run] before, which starts the node and warms it up.
     ///
     /// @param length of the measurement
-    /// @param rowsPerSecond 0 sends as much as storage keeps up with
-    public BenchTable sustain(Duration length, double rowsPerSecond) throws IOException, InterruptedException {
+    public BenchTable sustain(Duration length, SteadyLoad steady) throws IOException, InterruptedException {
         progress.accept("load for " + length.toSeconds() + " s, with storage");
         int rowsPerFile = config.get(ConfigKeys.STORAGE_FLUSH_ROWS);
-        return new SustainedBench(node, directory, length, rowsPerSecond, rowsPerFile).run();
+        return new SustainedBench(node, directory, length, steady, rowsPerFile).run();
     }
 
     private LoadReport load(Protocol protocol, String door) throws InterruptedException {

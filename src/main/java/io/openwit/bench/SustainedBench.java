@@ -21,8 +21,6 @@ final class SustainedBench {
     static final String LOAD_THREAD = "load-";
 
     private static final Signal SIGNAL = Signal.LOGS;
-    private static final int ROWS_PER_REQUEST = 1_000;
-    private static final int CONNECTIONS = 16;
 
     /// This part of the time, and at most [#MAX_SETTLING], passes before the first reading, so that the backlog has
     /// reached its usual size.
@@ -39,29 +37,24 @@ final class SustainedBench {
     private final NodeRuntime node;
     private final BenchDirectory directory;
     private final Duration time;
-    private final double rowsPerSecond;
+    private final SteadyLoad steady;
     private final long maxBacklogRows;
 
     /// @param node has been started, and has no backlog
-    /// @param rowsPerSecond 0 sends as many rows as storage keeps up with
     /// @param rowsPerFile rows after which the node closes a landing file
-    SustainedBench(
-            NodeRuntime node, BenchDirectory directory, Duration time, double rowsPerSecond, long rowsPerFile) {
+    SustainedBench(NodeRuntime node, BenchDirectory directory, Duration time, SteadyLoad steady, long rowsPerFile) {
         this.node = node;
         this.directory = directory;
         this.time = time;
-        this.rowsPerSecond = rowsPerSecond;
+        this.steady = steady;
         maxBacklogRows = MAX_FILES_BEHIND * rowsPerFile;
     }
 
     BenchTable run() throws IOException, InterruptedException {
         SecureRandom random = new SecureRandom();
         // The load lasts longer than the measurement, which ends it.
-        LoadOptions options = LoadOptions.to("http://" + node.doors().get("http"), Protocol.HTTP)
+        LoadOptions options = steady.applyTo(LoadOptions.to("http://" + node.doors().get("http"), Protocol.HTTP))
                 .signals(SIGNAL)
-                .rowsPerRequest(ROWS_PER_REQUEST)
-                .connections(CONNECTIONS)
-                .rowsPerSecond(rowsPerSecond)
                 .duration(time.multipliedBy(2))
                 .seed(random.nextLong())
                 .build();
@@ -81,7 +74,7 @@ final class SustainedBench {
                 cpu.look();
                 hasRoom = directory.room() > 0;
             }
-            return new SustainedTable(rowsPerSecond, readings, cpu.nanos(), load.report(), hasRoom).table();
+            return new SustainedTable(steady, readings, cpu.nanos(), load.report(), hasRoom).table();
         }
     }
 
@@ -89,7 +82,7 @@ final class SustainedBench {
     private void await(LoadRun load, Duration pause) throws InterruptedException {
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
-            if (rowsPerSecond == 0) {
+            if (steady.hasNoRate()) {
                 load.hold(NodeReading.backlogRows(node, SIGNAL) > maxBacklogRows);
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);

@@ -9,12 +9,10 @@ import java.util.function.ToLongFunction;
 
 /// Makes the table of [SustainedBench].
 ///
-/// @param rowsPerSecond rate of the load; 0 if storage set the pace
 /// @param cpu CPU time by part of the process, from the first reading to the last
 /// @param load the load up to the last reading
 /// @param hadRoom whether the volume had room for the whole measurement
-record SustainedTable(
-        double rowsPerSecond, Readings readings, Map<Part, Long> cpu, LoadReport load, boolean hadRoom) {
+record SustainedTable(SteadyLoad steady, Readings readings, Map<Part, Long> cpu, LoadReport load, boolean hadRoom) {
     /// What a node on two cores should sustain.
     private static final double TARGET_ROWS_PER_SECOND = 200_000;
 
@@ -25,11 +23,9 @@ record SustainedTable(
     private static final double TOLERANCE = 0.02;
 
     BenchTable table() {
-        String pace = rowsPerSecond == 0
-                ? "as many rows as storage keeps up with"
-                : format("%,.0f rows/s sent", rowsPerSecond);
         BenchTable table = new BenchTable(format(
-                "the same node with its storage over %.0f s; logs over OTLP/HTTP, %s", readings.seconds(), pace));
+                "the same node with its storage over %.0f s; logs over OTLP/HTTP, %s",
+                readings.seconds(), steady.words()));
         rates(table);
         refusals(table);
         if (!hadRoom) {
@@ -37,7 +33,7 @@ record SustainedTable(
         }
         cpu(table);
         bytes(table);
-        table.add("memory of the process, at most", format("%,d MiB", readings.most(NodeReading::residentBytes) >> 20));
+        bounds(table);
         return table;
     }
 
@@ -45,7 +41,7 @@ record SustainedTable(
         double acknowledged = readings.perSecond(NodeReading::acknowledgedRows);
         double stored = readings.perSecond(NodeReading::parquetRows);
         double growth = readings.perSecond(NodeReading::backlogRows);
-        double target = rowsPerSecond == 0 ? TARGET_ROWS_PER_SECOND : rowsPerSecond;
+        double target = steady.hasNoRate() ? TARGET_ROWS_PER_SECOND : steady.rowsPerSecond();
         NodeReading last = readings.last();
         table.add(
                 "acknowledged",
@@ -136,6 +132,15 @@ record SustainedTable(
                         "%,.0f MB, %,.0f MB",
                         readings.growth(NodeReading::writtenBytes) / 1e6,
                         readings.growth(NodeReading::countedBytes) / 1e6));
+    }
+
+    private void bounds(BenchTable table) {
+        table.add("memory of the process, at most", format("%,d MiB", readings.most(NodeReading::residentBytes) >> 20));
+        table.add("open files and sockets, at most", format("%,d", readings.most(NodeReading::openFiles)));
+        table.add("Parquet files, at most", format("%,d", readings.most(NodeReading::parquetFiles)));
+        table.add(
+                "time from a landing file to Parquet, at most",
+                format("%.1f s", readings.most(NodeReading::pendingMillis) / 1e3));
     }
 
     /// Bytes that were written for each byte of OTLP, of the rows that came as far as the bytes.

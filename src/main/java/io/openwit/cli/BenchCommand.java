@@ -7,6 +7,7 @@ import io.openwit.bench.BenchTable;
 import io.openwit.bench.DecodeBench;
 import io.openwit.bench.KafkaBench;
 import io.openwit.bench.PipelineBench;
+import io.openwit.bench.SteadyLoad;
 import io.openwit.bench.TenantsBench;
 import io.openwit.bench.WalBench;
 import io.openwit.config.ConfigException;
@@ -205,6 +206,11 @@ final class BenchCommand implements Callable<Integer> {
                         + " Default: ${DEFAULT-VALUE}")
         private String rate;
 
+        @Option(names = "--tenants", paramLabel = "N", defaultValue = "1",
+                description = "Tenants that share the rate of the second part. Each sends at least one request a"
+                        + " second. Default: ${DEFAULT-VALUE}")
+        private int tenants;
+
         @Option(names = "--set", paramLabel = "KEY=VALUE",
                 description = "Sets a configuration key of the node. Can be given several times.")
         private List<String> sets = List.of();
@@ -217,17 +223,17 @@ final class BenchCommand implements Callable<Integer> {
         void measure(BenchDirectory directory, Duration time)
                 throws CommandException, ConfigException, IOException, InterruptedException {
             Duration sustained;
-            double rowsPerSecond;
+            SteadyLoad steady;
             try {
                 sustained = sustained();
-                rowsPerSecond = Rate.rowsPerSecond(rate);
+                steady = new SteadyLoad(Rate.rowsPerSecond(rate), tenants);
             } catch (IllegalArgumentException e) {
                 throw CommandException.usage(String.valueOf(e.getMessage()), e);
             }
             try (PipelineBench bench = new PipelineBench(directory, sets, time, this::progress)) {
                 print(bench.run());
                 if (!sustained.isZero()) {
-                    print(bench.sustain(sustained, rowsPerSecond));
+                    print(bench.sustain(sustained, steady));
                 }
             }
         }

@@ -24,6 +24,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -38,15 +39,16 @@ final class GrpcSender implements Sender {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
     private static final Metadata.Key<byte[]> DETAILS =
             Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    private static final Metadata.Key<String> TENANT =
+            Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
     private static final Map<Signal, MethodDescriptor<Bytes, byte[]>> METHODS = methods();
 
     private final ManagedChannel channel;
-    private final Channel calls;
+    private final Metadata metadata = new Metadata();
 
     /// @param tls for a target with TLS; empty for the JVM's trust store
     /// @param headers sent with every request
     GrpcSender(URI target, Optional<ClientTls> tls, Map<String, String> headers, Executor executor) {
-        Metadata metadata = new Metadata();
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(target.getHost(), target.getPort());
@@ -59,7 +61,6 @@ final class GrpcSender implements Sender {
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .executor(executor)
                 .build();
-        calls = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
     }
 
     private static Map<Signal, MethodDescriptor<Bytes, byte[]>> methods() {
@@ -84,16 +85,17 @@ final class GrpcSender implements Sender {
     }
 
     @Override
-    public Answer send(Signal signal, byte[] request, int offset, int length, long timeoutNanos)
-            throws InterruptedException {
-        MethodDescriptor<Bytes, byte[]> method = METHODS.get(signal);
+    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+        MethodDescriptor<Bytes, byte[]> method = METHODS.get(request.signal());
         if (method == null) {
-            throw new IllegalStateException("no method for " + signal);
+            throw new IllegalStateException("no method for " + request.signal());
         }
+        ByteBuffer body = request.body();
+        Bytes bytes = new Bytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
         byte[] response;
         try {
             CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, NANOSECONDS);
-            response = ClientCalls.blockingUnaryCall(calls, method, options, new Bytes(request, offset, length));
+            response = ClientCalls.blockingUnaryCall(callsFor(request), method, options, bytes);
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("the request was abandoned");
@@ -106,6 +108,13 @@ final class GrpcSender implements Sender {
         } catch (IOException e) {
             return Answer.Again.unanswered("OK with an undecodable response: " + e.getMessage());
         }
+    }
+
+    private Channel callsFor(Export request) {
+        Metadata headers = new Metadata();
+        headers.merge(metadata);
+        request.tenant().ifPresent(tenant -> headers.put(TENANT, tenant.value()));
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     private Answer answer(Status status, @Nullable Metadata trailers) {

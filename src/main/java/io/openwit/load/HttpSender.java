@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.model.Clocks;
-import io.openwit.model.Signal;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
 import java.io.IOException;
@@ -55,12 +54,13 @@ final class HttpSender implements Sender {
     }
 
     @Override
-    public Answer send(Signal signal, byte[] request, int offset, int length, long timeoutNanos)
-            throws InterruptedException {
-        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(base + signal.label()))
+    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+        URI address = URI.create(base + request.signal().label());
+        HttpRequest.Builder builder = HttpRequest.newBuilder(address)
                 .header("Content-Type", PROTOBUF)
-                .POST(HttpRequest.BodyPublishers.ofByteArray(request, offset, length));
+                .POST(new BorrowedBody(request.body()));
         headers.forEach(builder::header);
+        request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
         CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
                 builder.build(),
                 HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
@@ -76,7 +76,7 @@ final class HttpSender implements Sender {
             if (e.getCause() instanceof IOException cause) {
                 return Answer.Again.unanswered(TlsFailure.words(cause).orElseGet(cause::toString));
             }
-            throw new IllegalStateException("cannot send to " + base + signal.label(), e.getCause());
+            throw new IllegalStateException("cannot send to " + address, e.getCause());
         }
     }
 

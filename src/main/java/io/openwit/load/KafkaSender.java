@@ -2,11 +2,9 @@ package io.openwit.load;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -21,10 +19,8 @@ final class KafkaSender implements Sender {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
     private final KafkaProducer<byte[], byte[]> producer;
-    private final TenantId tenant;
 
-    KafkaSender(URI target, TenantId tenant, Duration timeout) {
-        this.tenant = tenant;
+    KafkaSender(URI target, Duration timeout) {
         String millis = Long.toString(Math.max(1, timeout.toMillis()));
         producer = new KafkaProducer<>(
                 Map.of(
@@ -40,10 +36,10 @@ final class KafkaSender implements Sender {
     }
 
     @Override
-    public Answer send(Signal signal, byte[] request, int offset, int length, long timeoutNanos)
-            throws InterruptedException {
-        String topic = "otlp_" + signal.label() + "_" + tenant;
-        byte[] value = Arrays.copyOfRange(request, offset, offset + length);
+    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+        String topic = "otlp_" + request.signal().label() + "_" + request.tenant().orElse(TenantId.DEFAULT);
+        byte[] value = new byte[request.body().remaining()];
+        request.body().duplicate().get(value);
         try {
             producer.send(new ProducerRecord<>(topic, value)).get(timeoutNanos, NANOSECONDS);
             return new Answer.Acknowledged(0, "");

@@ -28,7 +28,7 @@ import java.util.Set;
 ///     acknowledged
 /// @param token for `Authorization: Bearer`
 /// @param tls for a target with TLS; empty for the JVM's trust store
-/// @param tenant for `X-OpenWit-Tenant`
+/// @param tenants for `X-OpenWit-Tenant`, in turn; empty if the target chooses the tenant
 /// @param runId value of `load.run` in every row: 1 to 64 letters, digits, `_`, `-` and `.`
 /// @param seed on which the content depends, besides the run's id and the row's number
 public record LoadOptions(
@@ -45,7 +45,7 @@ public record LoadOptions(
         double duplicates,
         Optional<String> token,
         Optional<ClientTls> tls,
-        Optional<TenantId> tenant,
+        List<TenantId> tenants,
         String runId,
         long seed) {
     public static final int MAX_ROWS_PER_REQUEST = 100_000;
@@ -94,6 +94,7 @@ public record LoadOptions(
     /// @throws IllegalArgumentException a value is out of range; the message is for the user of the command
     public LoadOptions {
         signals = List.copyOf(signals);
+        tenants = List.copyOf(tenants);
         require(!signals.isEmpty() && signals.stream().distinct().count() == signals.size(),
                 "signals must be one or more, each once: " + signals);
         require(rowsPerRequest >= 1 && rowsPerRequest <= MAX_ROWS_PER_REQUEST,
@@ -109,6 +110,11 @@ public record LoadOptions(
         require(duplicates >= 0 && duplicates <= 1, "duplicates must be a share from 0.0 to 1.0: " + duplicates);
         require(runId.matches("[A-Za-z0-9_.-]{1,64}"), "run id must be 1 to 64 of A-Z a-z 0-9 _ - . : " + runId);
         require(token.isEmpty() || token.get().matches("[!-~]+"), "token must be printable ASCII without spaces");
+    }
+
+    /// The tenant of the request with this number among those of its signal.
+    Optional<TenantId> tenantOf(long request) {
+        return tenants.isEmpty() ? Optional.empty() : Optional.of(tenants.get((int) (request % tenants.size())));
     }
 
     /// Leaves out the token.
@@ -168,7 +174,7 @@ public record LoadOptions(
         private double duplicates;
         private Optional<String> token = Optional.empty();
         private Optional<ClientTls> tls = Optional.empty();
-        private Optional<TenantId> tenant = Optional.empty();
+        private List<TenantId> tenants = List.of();
         private Optional<String> runId = Optional.empty();
         private long seed;
 
@@ -239,7 +245,11 @@ public record LoadOptions(
         }
 
         public Builder tenant(TenantId value) {
-            tenant = Optional.of(value);
+            return tenants(List.of(value));
+        }
+
+        public Builder tenants(List<TenantId> values) {
+            tenants = values;
             return this;
         }
 
@@ -258,7 +268,7 @@ public record LoadOptions(
         public LoadOptions build() {
             return new LoadOptions(
                     target, protocol, signals, rowsPerRequest, connections, rowsPerSecond, maxRequests, duration, grace,
-                    requestTimeout, duplicates, token, tls, tenant,
+                    requestTimeout, duplicates, token, tls, tenants,
                     runId.orElseGet(() -> "run-" + String.format(Locale.ROOT, "%016x", seed)), seed);
         }
     }

@@ -3,8 +3,8 @@ package io.openwit.load;
 import com.sun.management.OperatingSystemMXBean;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
 import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// Design note: a connection has lanes. Each lane is a task of the executor with one request in flight. There is one
 /// lane if the acknowledgements set the pace, and [#LANES_AT_A_RATE] over gRPC if a rate is set. At a rate, a request's
 /// latency counts from the moment when it was due, so that a stalled target cannot hide its stall. All lanes draw
-/// request numbers from one counter. The number decides signal, rows and content.
+/// request numbers from one counter. The number decides signal, tenant, rows and content.
 ///
 /// Thread-safe. The tasks block, so the executor should run each on a virtual thread.
 public final class LoadRun implements AutoCloseable {
@@ -136,7 +136,6 @@ public final class LoadRun implements AutoCloseable {
     private void openSenders() {
         Map<String, String> headers = new LinkedHashMap<>();
         options.token().ifPresent(token -> headers.put("authorization", "Bearer " + token));
-        options.tenant().ifPresent(tenant -> headers.put("x-openwit-tenant", tenant.value()));
         switch (options.protocol()) {
             case GRPC -> {
                 for (int i = 0; i < options.connections(); i++) {
@@ -145,8 +144,7 @@ public final class LoadRun implements AutoCloseable {
             }
             // One client serves all lanes. It opens a connection for each request in flight, and each lane has one.
             case HTTP -> senders.add(new HttpSender(options.target(), options.tls(), headers, clocks, executor));
-            case KAFKA -> senders.add(new KafkaSender(
-                    options.target(), options.tenant().orElse(TenantId.DEFAULT), options.requestTimeout()));
+            case KAFKA -> senders.add(new KafkaSender(options.target(), options.requestTimeout()));
         }
     }
 
@@ -363,8 +361,10 @@ public final class LoadRun implements AutoCloseable {
             int request = (int) inSignal;
             SignalTally tally = tally(signal);
             generator.write(signal, (long) request * options.rowsPerRequest(), options.rowsPerRequest());
+            ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
+            Export export = new Export(signal, options.tenantOf(inSignal), body);
             tally.begun(request);
-            switch (sendUntilAnswered(signal, tally)) {
+            switch (sendUntilAnswered(export, tally)) {
                 case Answer.Acknowledged acknowledged -> {
                     latencies.record(clocks.monotonicNanos() - began);
                     tally.acknowledged(request, acknowledged.rejected(), generator.length());
@@ -373,7 +373,7 @@ public final class LoadRun implements AutoCloseable {
                                 + acknowledged.why());
                     }
                     if (isSentTwice(number)) {
-                        sendAgain(signal, tally);
+                        sendAgain(export, tally);
                     }
                 }
                 case Answer.Refused refused -> {
@@ -386,23 +386,23 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
-        private void sendAgain(Signal signal, SignalTally tally) throws InterruptedException {
-            switch (sendUntilAnswered(signal, tally)) {
+        private void sendAgain(Export export, SignalTally tally) throws InterruptedException {
+            switch (sendUntilAnswered(export, tally)) {
                 case Answer.Acknowledged acknowledged -> tally.duplicateAcknowledged();
-                case Answer.Refused refused -> refusal(signal.label() + " refused when sent twice: " + refused.why());
+                case Answer.Refused refused ->
+                    refusal(export.signal().label() + " refused when sent twice: " + refused.why());
                 case Answer.Again _ -> {}
             }
         }
 
-        /// Sends the generator's request until it has a final answer, or the run ends.
-        private Answer sendUntilAnswered(Signal signal, SignalTally tally) throws InterruptedException {
+        /// Sends a request until it has a final answer, or the run ends.
+        private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
             long backoff = FIRST_BACKOFF_NANOS;
             while (true) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout().toNanos());
-                tally.bytesSent.addAndGet(generator.length());
-                Answer answer =
-                        sender.send(signal, generator.array(), generator.offset(), generator.length(), timeout);
+                tally.bytesSent.addAndGet(export.body().remaining());
+                Answer answer = sender.send(export, timeout);
                 if (!(answer instanceof Answer.Again again)) {
                     return answer;
                 }

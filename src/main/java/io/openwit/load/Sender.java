@@ -1,7 +1,5 @@
 package io.openwit.load;
 
-import io.openwit.model.Signal;
-
 /// One connection to the target. Thread-safe.
 interface Sender extends AutoCloseable {
     /// Sends one export request and waits for its answer. A network failure is an [Answer.Again].
@@ -9,7 +7,7 @@ interface Sender extends AutoCloseable {
     /// @param request borrowed until this returns
     /// @param timeoutNanos after which the attempt is abandoned
     /// @throws InterruptedException the attempt was abandoned; its result is unknown
-    Answer send(Signal signal, byte[] request, int offset, int length, long timeoutNanos) throws InterruptedException;
+    Answer send(Export request, long timeoutNanos) throws InterruptedException;
 
     /// Cuts off the requests in flight, and closes the connection.
     @Override

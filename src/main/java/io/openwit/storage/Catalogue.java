@@ -20,6 +20,7 @@ final class Catalogue {
     private final TreeMap<Long, LandedFile> pending = new TreeMap<>();
     private final Map<Path, ParquetFile> files = new LinkedHashMap<>();
     private final Metrics metrics;
+    private final Clocks clocks;
     private final Bell closedBell = new Bell();
     private final FairShares pendingOfTenants;
     private long pendingRows;
@@ -30,6 +31,7 @@ final class Catalogue {
 
     Catalogue(Metrics metrics, Clocks clocks) {
         this.metrics = metrics;
+        this.clocks = clocks;
         pendingOfTenants = new FairShares(clocks);
     }
 
@@ -111,6 +113,13 @@ final class Catalogue {
     synchronized boolean admits(TenantId tenant, long maxRows) {
         long free = maxRows - pendingRows - pendingBatches * LandedBatch.EXTRA_ROWS;
         return free >= 0 && pendingOfTenants.admits(tenant, 0, free);
+    }
+
+    /// Updates the metric for the age of the oldest landing file. The caller repeats this, because the age grows most
+    /// while nothing else happens.
+    synchronized void publishAge() {
+        long nanos = pending.isEmpty() ? 0 : clocks.monotonicNanos() - pending.firstEntry().getValue().openedNanos();
+        metrics.storagePendingSeconds.set(nanos / 1e9);
     }
 
     private void countPending(List<LandedBatch> batches) {

@@ -6,7 +6,7 @@ import java.util.List;
 /// A snapshot of a landing file and its batches that are on disk. Immutable.
 ///
 /// @param number the number in the names of the landing file and of the Parquet files made from it
-/// @param openedNanos monotonic time at which the file was created; 0 for a file of an earlier run
+/// @param openedNanos monotonic time at which the file was created, or found at a start
 /// @param closed whether the file accepts no more batches
 record LandedFile(long number, Path file, List<LandedBatch> batches, long openedNanos, boolean closed) {
     private static final String SUFFIX = ".land";

@@ -240,6 +240,7 @@ final class Lander implements Stepper, AutoCloseable {
         learn();
         List<Waiting> group = takeGroup();
         boolean closed = closeIfDue();
+        catalogue.publishAge();
         if (group.isEmpty()) {
             return closed;
         }

@@ -51,7 +51,7 @@ final class StorageRecovery {
         addQuarantined(directory.resolve("quarantine"), known);
         for (Path file : landed) {
             highest = Math.max(highest, LandedFile.numberOf(fileName(file)));
-            addLanded(file, file.equals(landed.getLast()), known, catalogue, telemetry);
+            addLanded(file, file.equals(landed.getLast()), known, catalogue, nowNanos, telemetry);
         }
         return highest + 1;
     }
@@ -129,7 +129,8 @@ final class StorageRecovery {
     }
 
     /// Adds a landing file of an earlier run as a closed file.
-    private static void addLanded(Path file, boolean last, KnownBatches known, Catalogue catalogue, Telemetry telemetry)
+    private static void addLanded(
+            Path file, boolean last, KnownBatches known, Catalogue catalogue, long nowNanos, Telemetry telemetry)
             throws IOException {
         LandingFile.Contents contents = LandingFile.scan(file);
         if (contents.damagedBytes() > 0) {
@@ -156,7 +157,7 @@ final class StorageRecovery {
                 own.add(batch);
             }
         }
-        catalogue.add(new LandedFile(LandedFile.numberOf(fileName(file)), file, own, 0, true));
+        catalogue.add(new LandedFile(LandedFile.numberOf(fileName(file)), file, own, nowNanos, true));
     }
 
     private static String fileName(Path path) {

@@ -180,6 +180,8 @@ public final class Metrics {
     public final Gauge storagePendingBatches = gauge(
             "openwit_storage_pending_batches",
             "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
+    public final Gauge storagePendingSeconds =
+            gauge("openwit_storage_pending_seconds", "Age of the oldest landing file that is not yet in Parquet files");
     public final Gauge storageParquetFiles = gauge("openwit_storage_parquet_files", "Parquet files that queries read");
 
     public final Gauge kafkaPartitions =

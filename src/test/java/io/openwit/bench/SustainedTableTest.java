@@ -39,7 +39,7 @@ class SustainedTableTest {
         long stored = files * ROWS_PER_FILE;
         return new NodeReading(
                 (long) (seconds * 1e9), rows, rows, stored, rows * 100, stored * 100, 0, rows * 100, 0, rows * 100,
-                rows * 300, rows * 5_000, 0, 500L << 20);
+                rows * 300, rows * 5_000, 0, 500L << 20, 90, files, (long) (seconds * 100));
     }
 
     private static String table(double rate, Readings readings, String trouble) {
@@ -50,7 +50,7 @@ class SustainedTableTest {
                 new Latency(1_000_000, 2_000_000, 3_000_000, 4_000_000),
                 Map.of(Signal.LOGS, new SignalReport(counts, List.of(), List.of(), List.of(), List.of())), "", trouble);
         StringWriter out = new StringWriter();
-        new SustainedTable(rate, readings, Map.of(Part.STORAGE, 6_000_000_000L), load, true)
+        new SustainedTable(new SteadyLoad(rate, 1), readings, Map.of(Part.STORAGE, 6_000_000_000L), load, true)
                 .table()
                 .print(new PrintWriter(out));
         return out.toString();
@@ -67,6 +67,8 @@ class SustainedTableTest {
                 .containsPattern("storage writes per byte of OTLP +0.40 bytes +0.6 +reached")
                 .containsPattern("CPU of node and load +5.00 µs per row")
                 .containsPattern("CPU of storage for a row in Parquet files +1.0. µs +3 µs +reached")
+                .containsPattern("Parquet files, at most +24\\n")
+                .containsPattern("time from a landing file to Parquet, at most +3.0 s")
                 .doesNotContain("refused");
     }
 

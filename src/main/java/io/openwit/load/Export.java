@@ -1,0 +1,14 @@
+package io.openwit.load;
+
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/// One export request.
+///
+/// @param tenant empty if the target chooses it
+/// @param body the protobuf message, from position to limit, in an array. A sender changes neither bytes nor position
+record Export(Signal signal, Optional<TenantId> tenant, ByteBuffer body) {
+    static final String TENANT_HEADER = "x-openwit-tenant";
+}
