@@ -62,7 +62,10 @@ final class BatchReader implements AutoCloseable {
     Frame next(Predicate<Frame> wanted) throws IOException {
         caughtUp = false;
         leaveLastRows();
-        seek(readTo);
+        if (!cursor.equals(readTo)) {
+            follower.rewind(readTo);
+            cursor = readTo;
+        }
         Frame frame = follower.next(wanted);
         if (frame == null) {
             caughtUp = true;
@@ -80,20 +83,16 @@ final class BatchReader implements AutoCloseable {
     @Nullable
     Frame again(Delivery delivery) throws IOException {
         leaveLastRows();
-        seek(delivery.position);
+        if (!cursor.equals(delivery.position)) {
+            follower.rewind(delivery.bookmark);
+            cursor = delivery.position;
+        }
         Frame frame = follower.next();
         if (frame == null) {
             throw new IOException("the WAL ends before " + delivery.position + ", where " + delivery.id + " was read");
         }
         cursor = frame.end();
         return frame.id().equals(delivery.id) ? frame : null;
-    }
-
-    private void seek(WalPosition position) throws IOException {
-        if (!cursor.equals(position)) {
-            follower.rewind(position);
-            cursor = position;
-        }
     }
 
     /// Sets what the next messages say in [BatchMetadata#settled].

@@ -3,6 +3,7 @@ package io.openwit.handoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Telemetry;
+import io.openwit.wal.Bookmark;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.util.Optional;
@@ -30,6 +31,7 @@ final class Delivery {
     /// The name that the gateway gave to the batch; empty if it is not known.
     final Optional<BatchId> origin;
 
+    final Bookmark bookmark;
     final WalPosition position;
     final long arrivalNanos;
 
@@ -86,7 +88,8 @@ final class Delivery {
         id = frame.id();
         idText = id.toString();
         origin = frame.header().origin();
-        position = frame.position();
+        bookmark = frame.bookmark();
+        position = bookmark.position();
         end = frame.end();
         arrivalNanos = frame.arrivalNanos();
         this.turn = turn;

@@ -53,7 +53,12 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     private int unanswered;
     private boolean halfClosed;
     private boolean closed;
-    private boolean wantsMore;
+
+    /// Number of messages that this stream has taken since its last request for more.
+    private int owedRequests;
+
+    /// Messages are requested in steps of at least this many. Each request wakes the sender.
+    private int requestStep = 1;
 
     /// Whether a message is being taken. Its batch does not count in [#unanswered] yet.
     private boolean isReading;
@@ -80,7 +85,8 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     /// Requests the first messages.
     ///
     /// @param ahead how many messages may arrive before this stream has taken the first of them
-    void begin(int ahead) {
+    synchronized void begin(int ahead) {
+        requestStep = Math.max(1, ahead / 2);
         call.request(ahead);
     }
 
@@ -309,23 +315,18 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         endIfDone();
     }
 
-    /// Requests the next message. Waits with that while the client does not read its answers.
     private synchronized void requestNext() {
-        if (isEnding()) {
-            return;
-        }
-        if (call.isReady()) {
-            call.request(1);
-        } else {
-            wantsMore = true;
-        }
+        owedRequests++;
+        onReady();
     }
 
+    /// Requests the next messages, unless the client does not read its answers.
     @Override
     public synchronized void onReady() {
-        if (wantsMore && !isEnding() && call.isReady()) {
-            wantsMore = false;
-            call.request(1);
+        if (owedRequests >= requestStep && !isEnding() && call.isReady()) {
+            int messages = owedRequests;
+            owedRequests = 0;
+            call.request(messages);
         }
     }
 

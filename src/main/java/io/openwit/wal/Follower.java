@@ -80,6 +80,12 @@ public final class Follower {
         cursor.move(position.bytes());
     }
 
+    /// Moves the cursor to a batch that this follower has delivered. Within the segment that the cursor is reading, the
+    /// frames before the batch are not read.
+    public void rewind(Bookmark mark) throws IOException {
+        cursor.move(mark);
+    }
+
     /// Waits until there may be another batch, for at most `maxNanos`.
     public void awaitMore(long maxNanos) {
         if (segments.durable() <= cursor.position()) {

@@ -18,19 +18,29 @@ public final class Frame {
     private final BatchId id;
     private final long arrivalNanos;
     private final long logAgeNanos;
+    private final long groupPosition;
+    private final int framesLeft;
 
-    Frame(FrameCursor cursor, Segment segment, FrameHead head, GroupHeader group) {
+    /// @param framesLeft in the group, with this frame
+    Frame(FrameCursor cursor, Segment segment, FrameHead head, GroupHeader group, int framesLeft) {
         this.cursor = cursor;
         this.segment = segment;
         this.head = head;
         id = head.id(segment.header().node());
         arrivalNanos = group.arrival();
         logAgeNanos = group.logAge();
+        groupPosition = group.first();
+        this.framesLeft = framesLeft;
     }
 
     /// Where the frame begins.
     public WalPosition position() {
         return new WalPosition(head.position());
+    }
+
+    /// The place of this frame, to which [Follower#rewind(Bookmark)] returns.
+    public Bookmark bookmark() {
+        return new Bookmark(position(), new WalPosition(groupPosition), framesLeft);
     }
 
     /// Position behind the frame. A follower advances to it when it has handled the frame.

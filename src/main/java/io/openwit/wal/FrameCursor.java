@@ -64,13 +64,33 @@ final class FrameCursor implements Closeable {
     }
 
     void move(long newPosition) throws IOException {
+        move(newPosition, this::find);
+    }
+
+    void move(Bookmark mark) throws IOException {
+        move(mark.position().bytes(), (in, at) -> {
+            in.moveTo(mark.group().bytes() - at.first());
+            // If the header is damaged, the walk stays before it, and the next read reports it.
+            group = in.nextGroup(groupsEnd(in, at));
+            if (group != null) {
+                in.skipTo(mark.position().bytes() - at.first(), mark.framesLeft());
+            }
+        });
+    }
+
+    /// Moves a walk to the position, which is in its segment.
+    private interface Finding {
+        void find(FrameWalk in, Segment at) throws IOException;
+    }
+
+    private void move(long newPosition, Finding finding) throws IOException {
         FrameWalk in = walk;
         Segment at = segment;
         long before = position;
         position = newPosition;
         try {
             if (in != null && at != null && !in.reader().header().heads() && isIn(newPosition, at)) {
-                find(in, at);
+                finding.find(in, at);
             } else {
                 leave();
             }
@@ -302,6 +322,7 @@ final class FrameCursor implements Closeable {
         GroupHeader of = Objects.requireNonNull(group);
         long limit = groupsEnd(in, at);
         long offset = in.nextFrameAt();
+        int framesLeft = in.framesLeft();
         FrameHead head = in.nextFrame(limit, withRows ? this::keepHead : UnaryOperator.identity());
         if (head == null) {
             if (!readsElsewhere(in, at)) {
@@ -312,7 +333,7 @@ final class FrameCursor implements Closeable {
         if (head.position() < position || copies.skips(head)) {
             return null;
         }
-        Frame frame = new Frame(this, at, head, of);
+        Frame frame = new Frame(this, at, head, of, framesLeft);
         if (withRows && wanted.test(frame) && in.reader().rowsOf(head, limit) == null) {
             passOverRows(in, at, head, offset);
             return null;

@@ -81,6 +81,18 @@ final class FrameWalk implements Closeable {
         return framesLeft > 0;
     }
 
+    int framesLeft() {
+        return framesLeft;
+    }
+
+    /// Lets a frame of the current group be the next.
+    ///
+    /// @param left as [#framesLeft] was before that frame was read
+    void skipTo(long frameAt, int left) {
+        nextFrameAt = frameAt;
+        framesLeft = left;
+    }
+
     /// Offset of the frame that [#nextFrame] reads, or of the damaged frame after it has returned null.
     long nextFrameAt() {
         return nextFrameAt;

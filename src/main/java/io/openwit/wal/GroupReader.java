@@ -24,6 +24,12 @@ final class GroupReader implements Closeable {
     /// Bytes to read ahead if the caller skips the rows.
     static final int CHUNK_HEADS = 64 << 10;
 
+    /// Bytes to read ahead after a jump. The handoff jumps from batch to batch while tenants take turns.
+    private static final int CHUNK_AFTER_JUMP = 16 << 10;
+
+    /// While the caller reads on, each chunk is this many times as large as the last one, up to the full size.
+    private static final int CHUNK_GROWTH = 4;
+
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(CHUNK_WITH_ROWS);
 
@@ -224,12 +230,14 @@ final class GroupReader implements Closeable {
 
     /// Fills the window from `offset` on, and reads only the bytes that it does not have yet.
     private void fill(long offset, int length, long readable) throws IOException {
-        int wanted = (int) Math.min(readable, Math.max(length, chunkBytes));
         long skip = offset - windowAt;
+        boolean readsOn = skip >= 0 && skip <= window.limit() + GroupHeader.ALIGNMENT;
+        long grown = Math.max(CHUNK_AFTER_JUMP, readsOn ? (long) window.limit() * CHUNK_GROWTH : 0);
+        int wanted = (int) Math.min(readable, Math.max(length, Math.min(grown, chunkBytes)));
         int kept = skip < 0 || skip >= window.limit() ? 0 : (int) Math.min(wanted, window.limit() - skip);
         ByteBuffer before = window;
         if (isLeft || window.capacity() < wanted) {
-            // All chunks have one size. A larger batch needs a larger window, which then stays.
+            // The window fits the largest chunk. A larger batch needs a larger window, which then stays.
             window = ByteBuffer.allocateDirect(Math.max(wanted, (int) Math.min(size, chunkBytes)));
         }
         isLeft = false;

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /// A real disk whose operations fail on demand, selected by file name.
@@ -22,6 +23,7 @@ public final class FaultDisk extends DelegatingDisk {
     private volatile CountDownLatch held = new CountDownLatch(0);
     private volatile long usableBytes = -1;
     private volatile int forces;
+    private final AtomicLong bytesRead = new AtomicLong();
     private volatile long lateOffset = -1;
     private volatile Lost lost = new Lost("", 0, 0, () -> {});
 
@@ -43,6 +45,11 @@ public final class FaultDisk extends DelegatingDisk {
     /// Lets writes to the selected files write the first half and throw ENOSPC.
     public void fillUp(Predicate<String> names) {
         fullWrites = names;
+    }
+
+    /// Bytes that all reads have asked for.
+    public long bytesRead() {
+        return bytesRead.get();
     }
 
     /// Lets the next read at this offset return zeros, as if the bytes were written directly after it.
@@ -172,6 +179,7 @@ public final class FaultDisk extends DelegatingDisk {
                 sectors.whenRead.run();
                 throw new IOException("Input/output error");
             }
+            bytesRead.addAndGet(buffer.remaining());
             return file.read(buffer, offset);
         }
 
