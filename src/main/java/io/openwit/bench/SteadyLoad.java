@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 /// The load that a node should sustain.
 ///
 /// @param rowsPerSecond of all tenants together; 0 sends as many rows as storage keeps up with
-/// @param tenants take turns. Each sends at least one request a second, so many tenants send small requests
+/// @param tenants take turns. A request has the rows of one second of its tenant, from 1 to 1,000
 public record SteadyLoad(double rowsPerSecond, int tenants) {
     public static final int MAX_TENANTS = 100_000;
 

@@ -207,8 +207,8 @@ final class BenchCommand implements Callable<Integer> {
         private String rate;
 
         @Option(names = "--tenants", paramLabel = "N", defaultValue = "1",
-                description = "Tenants that share the rate of the second part. Each sends at least one request a"
-                        + " second. Default: ${DEFAULT-VALUE}")
+                description = "Tenants that share the rate of the second part. A request has at most the rows of one"
+                        + " second of its tenant. Default: ${DEFAULT-VALUE}")
         private int tenants;
 
         @Option(names = "--set", paramLabel = "KEY=VALUE",

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The body of an HTTP request, passed to the client as one buffer.
 ///
-/// Design note: the JDK's publishers copy each body into new buffers. That was two thirds of the garbage of a process
-/// with a whole node and its load.
+/// Design note: the JDK's publishers copy each body into new buffers. In a benchmark, the node in the same process
+/// would pay for collecting them.
 ///
 /// @param bytes from position to limit; borrowed until the request has ended
 record BorrowedBody(ByteBuffer bytes) implements HttpRequest.BodyPublisher {

@@ -383,6 +383,21 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
+    void tenantsTakeTurns(Protocol protocol) throws Exception {
+        try (Target target = target(protocol)) {
+            finish(start(options(protocol, target.port())
+                    .signals(Signal.LOGS)
+                    .maxRequests(5)
+                    .tenants(List.of(new TenantId("a"), new TenantId("b"), new TenantId("c")))));
+
+            assertThat(script.received())
+                    .extracting(request -> request.tenant())
+                    .containsExactlyInAnyOrder("a", "b", "c", "a", "b");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GRPC", "HTTP"})
     void aRateIsHeld(Protocol protocol) throws Exception {
         try (Target target = target(protocol)) {
             LoadReport report = finish(start(options(protocol, target.port())
