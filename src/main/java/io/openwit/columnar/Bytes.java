@@ -145,6 +145,16 @@ public final class Bytes {
         LittleEndian.putLong(array, at, word);
     }
 
+    /// Appends the lowest `width` bytes, 1 to 4, of each of `count` numbers.
+    public void putInts(int[] numbers, int from, int count, int width) {
+        int at = room(Math.multiplyExact(count, width));
+        byte[] target = array;
+        // Writes whole ints. The next number overwrites the surplus.
+        for (int i = 0; i < count; i++) {
+            LittleEndian.putInt(target, at + i * width, numbers[from + i]);
+        }
+    }
+
     /// Appends copies of a range of this array.
     void repeat(int from, int length, int times) {
         long bytes = (long) length * times;
@@ -161,7 +171,7 @@ public final class Bytes {
         }
     }
 
-    void putZeros(int length) {
+    public void putZeros(int length) {
         int at = room(length);
         Arrays.fill(array, at, at + length, (byte) 0);
     }

@@ -114,6 +114,11 @@ final class Bounds {
         int from = texts.from(id);
         int end = texts.from(id + 1);
         byte[] bytes = texts.texts().array();
+        if (!isEmpty
+                && Arrays.compareUnsigned(bytes, from, end, leastText, 0, leastText.length) >= 0
+                && Arrays.compareUnsigned(bytes, from, end, mostText, 0, mostText.length) <= 0) {
+            return;
+        }
         byte[] low;
         byte[] high;
         if (end - from <= MAX_TEXT_BYTES) {

@@ -43,6 +43,7 @@ final class ChunkBuilder {
     private static final int MAX_DICTIONARY_TEXTS = 1 << 18;
 
     private static final int MIN_VALUES_JUDGED = 4096;
+    private static final int UNUSED = -1;
 
     private final Leaf leaf;
     private final PageWriter out;
@@ -87,7 +88,7 @@ final class ChunkBuilder {
         private byte[] repetitions = {};
         private int[] ids = {};
 
-        /// For each text of a batch its number in the dictionary, or -1.
+        /// For each text of a batch its number in the dictionary, or [ChunkBuilder#UNUSED].
         private int[] numbers = {};
 
         /// For each entry of the dictionary, the last page whose bounds include it.
@@ -189,20 +190,7 @@ final class ChunkBuilder {
                 ids[values + i] = number(next, i);
             }
         } else {
-            if (memory.numbers.length < next.texts) {
-                memory.numbers = new int[Math.max(next.texts, memory.numbers.length * 2)];
-            }
-            int[] numbers = memory.numbers;
-            Arrays.fill(numbers, 0, next.texts, -1);
-            for (int i = 0; i < next.count; i++) {
-                int text = next.ids[i];
-                int number = numbers[text];
-                if (number < 0) {
-                    number = number(next, text);
-                    numbers[text] = number;
-                }
-                ids[values + i] = number;
-            }
+            translate(next, ids, values);
         }
         values += next.count;
         if (dictionary.texts().size() > MAX_DICTIONARY_BYTES
@@ -211,6 +199,31 @@ final class ChunkBuilder {
             endPage();
             writeWaiting();
             usesDictionary = false;
+        }
+    }
+
+    /// Turns the ids of a batch into those of this column. Texts that no value uses stay out of the dictionary.
+    ///
+    /// Design note: the loops over the values call nothing. A call would make the compiler keep the loop's variables on
+    /// the stack.
+    private void translate(LeafValues next, int[] into, int at) {
+        if (memory.numbers.length < next.texts) {
+            memory.numbers = new int[Math.max(next.texts, memory.numbers.length * 2)];
+        }
+        int[] numbers = memory.numbers;
+        int[] ids = next.ids;
+        int count = next.count;
+        Arrays.fill(numbers, 0, next.texts, UNUSED);
+        for (int i = 0; i < count; i++) {
+            numbers[ids[i]] = 0;
+        }
+        for (int text = 0; text < next.texts; text++) {
+            if (numbers[text] != UNUSED) {
+                numbers[text] = number(next, text);
+            }
+        }
+        for (int i = 0; i < count; i++) {
+            into[at + i] = numbers[ids[i]];
         }
     }
 

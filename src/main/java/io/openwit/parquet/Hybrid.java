@@ -2,6 +2,7 @@ package io.openwit.parquet;
 
 import io.openwit.columnar.Bytes;
 import io.openwit.columnar.LittleEndian;
+import java.util.Arrays;
 
 /// Writes levels and dictionary ids in Parquet's mixture of run lengths and packed bits.
 ///
@@ -72,25 +73,37 @@ final class Hybrid {
     static void writeIds(int[] ids, int from, int to, int width, Bytes out) {
         Hybrid hybrid = new Hybrid(out);
         for (int i = from; i < to; ) {
-            int run = 1;
-            while (i + run < to && ids[i + run] == ids[i]) {
-                run++;
-            }
-            if (run >= MIN_RUN || run == to - i) {
+            if (beginsRun(ids, i, to)) {
+                // Compares each id with the one before it.
+                int equal = Arrays.mismatch(ids, i, to - 1, ids, i + 1, to);
+                int run = equal < 0 ? to - i : equal + 1;
                 hybrid.run(run, ids[i], width);
                 i += run;
                 continue;
             }
-            hybrid.group();
-            int end = Math.min(to, i + 8);
-            for (int k = i; k < end; k++) {
-                out.putWord(ids[k], width);
+            int groups = 1;
+            while (groups < MAX_GROUPS && i + groups * 8 < to && !beginsRun(ids, i + groups * 8, to)) {
+                groups++;
             }
-            for (int k = end; k < i + 8; k++) {
-                out.putWord(0, width);
-            }
-            i += 8;
+            int count = Math.min(groups * 8, to - i);
+            out.put(head(groups));
+            out.putInts(ids, i, count, width);
+            out.putZeros((groups * 8 - count) * width);
+            i += count;
         }
+    }
+
+    /// Whether [#MIN_RUN] ids are equal, or all up to the end.
+    private static boolean beginsRun(int[] ids, int from, int to) {
+        int last = Math.min(to, from + MIN_RUN) - 1;
+        while (last > from && ids[last] == ids[from]) {
+            last--;
+        }
+        return last == from;
+    }
+
+    private static byte head(int groups) {
+        return (byte) (groups << 1 | 1);
     }
 
     private void run(int length, int value, int width) {
@@ -111,6 +124,6 @@ final class Hybrid {
             out.put((byte) 0);
         }
         groups++;
-        out.array()[headAt] = (byte) (groups << 1 | 1);
+        out.array()[headAt] = head(groups);
     }
 }

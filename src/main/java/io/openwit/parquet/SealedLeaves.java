@@ -1,8 +1,11 @@
 package io.openwit.parquet;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
 import io.openwit.columnar.Bytes;
 import io.openwit.columnar.LittleEndian;
 import io.openwit.columnar.SealedColumns;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -20,6 +23,13 @@ final class SealedLeaves {
     /// Place of each slot's value in the present field, or [#NO_PLACE].
     private int[] places = {};
 
+    /// Whether each slot has a place. The places are then consecutive. Most columns have no nulls and no empty lists,
+    /// and need no decision for each slot.
+    private boolean allHavePlaces;
+
+    /// The definition level of the slots that have a place.
+    private byte definition;
+
     /// The slots after a list has been opened.
     private int[] nextPlaces = {};
 
@@ -28,7 +38,7 @@ final class SealedLeaves {
 
     /// Reads the values of a column in some rows of a batch.
     ///
-    /// @param into is overwritten
+    /// @param into is overwritten; its texts are valid until the next call
     void read(SealedColumns rows, Leaf leaf, int firstRow, int count, LeafValues into) {
         begin(firstRow, count, into);
         int depth = 0;
@@ -63,8 +73,12 @@ final class SealedLeaves {
         begin(0, rows, into);
         into.count = rows;
         into.texts = 1;
-        into.textOffsets = new int[] {0, text.length};
-        into.textBytes = Arrays.copyOf(text, text.length + Bytes.SLACK);
+        into.textOffsets = ints(into.textOffsets, 2);
+        into.textOffsets[0] = 0;
+        into.textOffsets[1] = text.length;
+        texts.truncate(0);
+        texts.put(text, 0, text.length);
+        into.textBytes = texts.array();
         into.eachOnce = false;
         into.ids = ints(into.ids, rows);
         Arrays.fill(into.ids, 0, rows, 0);
@@ -77,9 +91,9 @@ final class SealedLeaves {
         Arrays.fill(into.definitions, 0, rows, (byte) 0);
         Arrays.fill(into.repetitions, 0, rows, (byte) 0);
         places = ints(places, rows);
-        for (int i = 0; i < rows; i++) {
-            places[i] = firstRow + i;
-        }
+        number(places, 0, rows, firstRow);
+        allHavePlaces = true;
+        definition = 0;
     }
 
     /// Raises the definition level of the slots whose value in this field is not null.
@@ -87,6 +101,12 @@ final class SealedLeaves {
         boolean hasNulls = rows.readValidity(field, buffer);
         byte[] validity = buffer.array();
         byte[] definitions = into.definitions;
+        definition++;
+        if (!hasNulls && allHavePlaces) {
+            Arrays.fill(definitions, 0, into.slots, definition);
+            return;
+        }
+        allHavePlaces = false;
         int[] of = places;
         for (int i = 0; i < into.slots; i++) {
             int place = of[i];
@@ -107,25 +127,31 @@ final class SealedLeaves {
         byte[] offsets = buffer.array();
         int slots = 0;
         for (int i = 0; i < into.slots; i++) {
-            int place = places[i];
-            int first = place == NO_PLACE ? 0 : LittleEndian.getInt(offsets, place * 4);
-            int length = place == NO_PLACE ? 0 : LittleEndian.getInt(offsets, place * 4 + 4) - first;
-            ensureNext(slots + Math.max(1, length));
-            byte definition = into.definitions[i];
-            nextRepetitions[slots] = into.repetitions[i];
+            int length = length(offsets, places[i]);
+            allHavePlaces &= length > 0;
+            slots += Math.max(1, length);
+        }
+        ensureNext(slots);
+        // Most slots are elements behind the first one of their list. The loop corrects the others.
+        definition++;
+        Arrays.fill(nextDefinitions, 0, slots, definition);
+        Arrays.fill(nextRepetitions, 0, slots, (byte) depth);
+        int slot = 0;
+        for (int i = 0; i < into.slots; i++) {
+            int length = length(offsets, places[i]);
+            nextRepetitions[slot] = into.repetitions[i];
             if (length == 0) {
-                nextDefinitions[slots] = definition;
-                nextPlaces[slots++] = NO_PLACE;
-                continue;
+                nextDefinitions[slot] = into.definitions[i];
+                nextPlaces[slot++] = NO_PLACE;
+            } else {
+                if (!allHavePlaces) {
+                    number(nextPlaces, slot, length, LittleEndian.getInt(offsets, places[i] * 4));
+                }
+                slot += length;
             }
-            for (int k = 0; k < length; k++) {
-                nextDefinitions[slots + k] = (byte) (definition + 1);
-                nextPlaces[slots + k] = first + k;
-            }
-            for (int k = 1; k < length; k++) {
-                nextRepetitions[slots + k] = (byte) depth;
-            }
-            slots += length;
+        }
+        if (allHavePlaces && slots > 0) {
+            number(nextPlaces, 0, slots, LittleEndian.getInt(offsets, places[0] * 4));
         }
         int[] oldPlaces = places;
         byte[] oldDefinitions = into.definitions;
@@ -139,17 +165,34 @@ final class SealedLeaves {
         nextRepetitions = oldRepetitions;
     }
 
+    private static int length(byte[] offsets, int place) {
+        return place == NO_PLACE
+                ? 0
+                : LittleEndian.getInt(offsets, place * 4 + 4) - LittleEndian.getInt(offsets, place * 4);
+    }
+
+    /// Gives consecutive places to consecutive slots.
+    private static void number(int[] places, int from, int count, int firstPlace) {
+        for (int i = 0; i < count; i++) {
+            places[from + i] = firstPlace + i;
+        }
+    }
+
     private void ensureNext(int slots) {
-        if (slots > Math.min(nextPlaces.length, Math.min(nextDefinitions.length, nextRepetitions.length))) {
-            int room = Math.max(slots, nextPlaces.length * 2);
-            nextPlaces = Arrays.copyOf(nextPlaces, room);
-            nextDefinitions = Arrays.copyOf(nextDefinitions, room);
-            nextRepetitions = Arrays.copyOf(nextRepetitions, room);
+        nextPlaces = ints(nextPlaces, slots);
+        if (slots > Math.min(nextDefinitions.length, nextRepetitions.length)) {
+            int room = Math.max(slots, nextDefinitions.length * 2);
+            nextDefinitions = new byte[room];
+            nextRepetitions = new byte[room];
         }
     }
 
     /// Leaves only the places of values.
     private void dropNulls(LeafValues into) {
+        if (allHavePlaces) {
+            into.count = into.slots;
+            return;
+        }
         int count = 0;
         int[] of = places;
         for (int i = 0; i < into.slots; i++) {
@@ -195,8 +238,12 @@ final class SealedLeaves {
         into.ids = ints(into.ids, into.count);
         rows.read(field, 1, buffer);
         byte[] from = buffer.array();
-        for (int i = 0; i < into.count; i++) {
-            into.ids[i] = LittleEndian.getInt(from, places[i] * 4);
+        if (allHavePlaces) {
+            ByteBuffer.wrap(from).order(LITTLE_ENDIAN).asIntBuffer().get(places[0], into.ids, 0, into.count);
+        } else {
+            for (int i = 0; i < into.count; i++) {
+                into.ids[i] = LittleEndian.getInt(from, places[i] * 4);
+            }
         }
         into.texts = rows.texts(field);
         into.textOffsets = ints(into.textOffsets, into.texts + 1);
@@ -208,14 +255,7 @@ final class SealedLeaves {
             }
         }
         rows.readDictionary(field, 2, texts);
-        keepTexts(into);
-    }
-
-    private void keepTexts(LeafValues into) {
-        if (into.textBytes.length < texts.size() + Bytes.SLACK) {
-            into.textBytes = new byte[texts.size() + Bytes.SLACK];
-        }
-        System.arraycopy(texts.array(), 0, into.textBytes, 0, texts.size());
+        into.textBytes = texts.array();
     }
 
     private void readTexts(SealedColumns rows, Field field, LeafValues into) {
@@ -238,7 +278,7 @@ final class SealedLeaves {
         if (hasGap) {
             closeGaps(into);
         }
-        keepTexts(into);
+        into.textBytes = texts.array();
     }
 
     /// Removes the texts of other rows, and those behind nulls, which other programs may leave there.
