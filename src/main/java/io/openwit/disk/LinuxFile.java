@@ -26,6 +26,10 @@ final class LinuxFile implements AutoCloseable {
             .orElseThrow();
     private static final MethodHandle CLOSE = call("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT)).orElseThrow();
 
+    private static final Optional<MethodHandle> MEMFD_CREATE =
+            call("memfd_create", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
+    private static final int MFD_CLOEXEC = 1;
+
     private int number;
 
     private LinuxFile(int number) {
@@ -49,6 +53,21 @@ final class LinuxFile implements AutoCloseable {
         }
         if (number < 0) {
             throw new IOException(path + " cannot be opened for a system call");
+        }
+        return new LinuxFile(number);
+    }
+
+    /// Creates an empty file in memory. Source: memfd_create(2).
+    static LinuxFile inMemory() throws IOException {
+        MethodHandle create = MEMFD_CREATE.orElseThrow(() -> new IOException("this system has no files in memory"));
+        int number;
+        try (Arena arena = Arena.ofConfined()) {
+            number = (int) create.invokeExact(arena.allocateFrom("openwit"), MFD_CLOEXEC);
+        } catch (Throwable e) {
+            throw SystemErrors.unexpected(e);
+        }
+        if (number < 0) {
+            throw new IOException("a file in memory cannot be created");
         }
         return new LinuxFile(number);
     }

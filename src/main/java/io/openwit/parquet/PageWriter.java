@@ -3,9 +3,7 @@ package io.openwit.parquet;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
 import io.openwit.columnar.Bytes;
-import java.io.BufferedOutputStream;
 import java.io.Closeable;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.zip.CRC32;
@@ -19,7 +17,7 @@ final class PageWriter implements Closeable {
 
     private final Counted out;
     private final ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL);
-    private byte[] compressed = {};
+    private final Memory memory;
 
     /// Where a page was written.
     ///
@@ -27,30 +25,67 @@ final class PageWriter implements Closeable {
     /// @param openedBytes the same before compression
     record Written(long offset, int bytes, int openedBytes) {}
 
-    /// Knows how many bytes were written.
-    private static final class Counted extends FilterOutputStream {
+    /// Memory that one writer uses after another. Not thread-safe.
+    static final class Memory {
+        private final byte[] unwritten = new byte[BUFFER_BYTES];
+        private byte[] compressed = {};
+    }
+
+    /// A buffered stream that knows how many bytes it was given.
+    ///
+    /// Design note: Thrift writes metadata byte by byte, and the JDK's buffered stream takes a lock for each.
+    private static final class Counted extends OutputStream {
+        private final OutputStream file;
+        private final byte[] buffer;
+        private int buffered;
         private long count;
 
-        Counted(OutputStream out) {
-            super(new BufferedOutputStream(out, BUFFER_BYTES));
+        Counted(OutputStream file, byte[] buffer) {
+            this.file = file;
+            this.buffer = buffer;
         }
 
         @Override
         public void write(int value) throws IOException {
-            out.write(value);
+            if (buffered == buffer.length) {
+                flush();
+            }
+            buffer[buffered++] = (byte) value;
             count++;
         }
 
         @Override
         public void write(byte[] bytes, int from, int length) throws IOException {
-            out.write(bytes, from, length);
+            if (length > buffer.length - buffered) {
+                flush();
+            }
+            if (length > buffer.length) {
+                file.write(bytes, from, length);
+            } else {
+                System.arraycopy(bytes, from, buffer, buffered, length);
+                buffered += length;
+            }
             count += length;
+        }
+
+        @Override
+        public void flush() throws IOException {
+            file.write(buffer, 0, buffered);
+            buffered = 0;
+        }
+
+        @Override
+        public void close() throws IOException {
+            try (file) {
+                flush();
+            }
         }
     }
 
     /// @param out closed by this
-    PageWriter(OutputStream out) {
-        this.out = new Counted(out);
+    PageWriter(OutputStream out, Memory memory) {
+        this.out = new Counted(out, memory.unwritten);
+        this.memory = memory;
     }
 
     /// The stream for everything that is not a page.
@@ -69,9 +104,10 @@ final class PageWriter implements Closeable {
     /// @param content before compression
     Written page(PageHeader header, Bytes content) throws IOException {
         int bound = Math.toIntExact(Zstd.compressBound(content.size()));
-        if (compressed.length < bound) {
-            compressed = new byte[bound];
+        if (memory.compressed.length < bound) {
+            memory.compressed = new byte[bound];
         }
+        byte[] compressed = memory.compressed;
         int length = zstd.compressByteArray(compressed, 0, bound, content.array(), 0, content.size());
         CRC32 crc = new CRC32();
         crc.update(compressed, 0, length);

@@ -30,10 +30,12 @@ public final class ParquetFooter {
     private static final int MAX_BYTES = 64 << 20;
 
     private final FileMetaData content;
+    private final long fileBytes;
     private final Map<String, String> metadata = new HashMap<>();
 
-    private ParquetFooter(FileMetaData content) {
+    ParquetFooter(FileMetaData content, long fileBytes) {
         this.content = content;
+        this.fileBytes = fileBytes;
         if (content.isSetKey_value_metadata()) {
             for (KeyValue pair : content.getKey_value_metadata()) {
                 metadata.put(pair.getKey(), pair.isSetValue() ? pair.getValue() : "");
@@ -70,7 +72,7 @@ public final class ParquetFooter {
         }
         byte[] encoded = bytes(in, file, size - TAIL_BYTES - length, length);
         try {
-            return new ParquetFooter(Structures.read(new ByteArrayInputStream(encoded), new FileMetaData()));
+            return new ParquetFooter(Structures.read(new ByteArrayInputStream(encoded), new FileMetaData()), size);
         } catch (IOException e) {
             throw new IOException(file + ": " + e.getMessage(), e);
         }
@@ -95,6 +97,16 @@ public final class ParquetFooter {
             }
             done += read;
         }
+    }
+
+    /// The size of the whole file.
+    public long fileBytes() {
+        return fileBytes;
+    }
+
+    /// Number of rows in the file.
+    public long rows() {
+        return content.getNum_rows();
     }
 
     /// The file's key-value metadata.

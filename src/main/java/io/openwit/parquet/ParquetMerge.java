@@ -51,8 +51,9 @@ public final class ParquetMerge implements AutoCloseable {
     /// @param sources files with the columns of this signal; see [ParquetFooter#isMergeable]
     /// @param metadata key-value metadata of the new file
     /// @param stopping asked between columns; if it is true, the merge ends with an exception
+    /// @return the metadata of the new file
     /// @throws IOException a source cannot be read or is damaged, or the file cannot be written
-    public static void merge(
+    public static ParquetFooter merge(
             Path target, Signal signal, List<Path> sources, Map<String, String> metadata, BooleanSupplier stopping)
             throws IOException {
         try (ParquetMerge merge = new ParquetMerge(target, signal, stopping)) {
@@ -60,7 +61,7 @@ public final class ParquetMerge implements AutoCloseable {
                 merge.add(source, signal);
             }
             merge.writeSmall();
-            merge.out.finish(metadata);
+            return merge.out.finish(metadata);
         }
     }
 

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +55,7 @@ public final class ParquetWriter implements Closeable {
     /// Memory for one column of a row group. Writers can use it one after another. Not thread-safe.
     public static final class Memory {
         private final ChunkBuilder.Memory columns = new ChunkBuilder.Memory();
+        private final PageWriter.Memory pages = new PageWriter.Memory();
         private final SealedLeaves leaves = new SealedLeaves();
         private final LeafValues values = new LeafValues();
     }
@@ -70,8 +70,7 @@ public final class ParquetWriter implements Closeable {
         this.file = file;
         this.memory = memory;
         schema = ParquetSchema.of(signal);
-        out = new PageWriter(Files.newOutputStream(
-                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE));
+        out = new PageWriter(Files.newOutputStream(file), memory.pages);
         out.out().write(MAGIC);
     }
 
@@ -140,7 +139,7 @@ public final class ParquetWriter implements Closeable {
     }
 
     /// Writes the footer. The caller must force the file after [#close].
-    public void finish(Map<String, String> metadata) throws IOException {
+    public ParquetFooter finish(Map<String, String> metadata) throws IOException {
         int number = 0;
         for (RowGroup group : groups) {
             for (ColumnChunk column : group.getColumns()) {
@@ -173,6 +172,7 @@ public final class ParquetWriter implements Closeable {
         });
         out.out().write(MAGIC);
         isFinished = true;
+        return new ParquetFooter(footer, out.position());
     }
 
     /// Closes the file, and deletes it if it is incomplete. On a full disk it would take the room of others.

@@ -4,14 +4,14 @@ import io.openwit.columnar.IpcCheck;
 import io.openwit.columnar.SealedColumns;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
+import io.openwit.parquet.ParquetFooter;
 import io.openwit.parquet.ParquetWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.function.BooleanSupplier;
+import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -29,12 +29,25 @@ final class BatchEncoder {
     private final LandedRows.Memory sealedRows = new LandedRows.Memory();
     private final ParquetWriter.Memory columns = new ParquetWriter.Memory();
 
-    private final BooleanSupplier stopping;
+    private final Guard guard;
 
-    /// @param stopping asked between row groups; if it is true, a file is given up with an exception
-    BatchEncoder(BooleanSupplier stopping) {
-        this.stopping = stopping;
+    BatchEncoder(Guard guard) {
+        this.guard = guard;
     }
+
+    /// Supplies the path for each attempt to write a file. An attempt that fails deletes its path.
+    interface Target {
+        Path prepare() throws IOException;
+    }
+
+    /// Decides before each row group whether the encoder goes on.
+    interface Guard {
+        /// @throws IOException the file must be given up
+        void check() throws IOException;
+    }
+
+    /// A complete file, and the batches in it.
+    record Encoded(ParquetFooter footer, BatchRanges batches) {}
 
     /// Takes a batch that cannot be written.
     interface Refused {
@@ -50,10 +63,9 @@ final class BatchEncoder {
     ///
     /// @param landed the landing file with the batches
     /// @param batches of this signal
-    /// @return the ids of the batches in the file; if there are none, the file is useless
+    /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the landing file cannot be read, or the new file cannot be written
-    BatchRanges write(
-            Path target, Signal signal, LandedRows landed, List<LandedBatch> batches, Refused refused)
+    Optional<Encoded> write(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches, Refused refused)
             throws IOException {
         try {
             return encode(target, signal, landed, batches);
@@ -70,17 +82,20 @@ final class BatchEncoder {
             }
         }
         try {
-            return good.isEmpty() ? new BatchRanges() : encode(target, signal, landed, good);
+            return encode(target, signal, landed, good);
         } catch (MalformedBatchException | RuntimeException e) {
             throw new IOException("batches can be written alone, but not together: " + e.getMessage(), e);
         }
     }
 
-    private BatchRanges encode(Path target, Signal signal, LandedRows landed, List<LandedBatch> batches)
+    private Optional<Encoded> encode(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches)
             throws IOException, MalformedBatchException {
+        if (batches.isEmpty()) {
+            return Optional.empty();
+        }
         BatchRanges ids = new BatchRanges();
         landed.clear();
-        try (ParquetWriter out = new ParquetWriter(target, signal, columns)) {
+        try (ParquetWriter out = new ParquetWriter(target.prepare(), signal, columns)) {
             List<ParquetWriter.Batch> group = new ArrayList<>();
             long rows = 0;
             long bytes = 0;
@@ -93,9 +108,7 @@ final class BatchEncoder {
                 rows += batch.rows();
                 bytes += opened;
                 if (rows >= ParquetWriter.GROUP_ROWS || bytes >= MAX_GROUP_BYTES || batch == batches.getLast()) {
-                    if (stopping.getAsBoolean()) {
-                        throw new IOException("storage is stopping");
-                    }
+                    guard.check();
                     out.writeGroup(group);
                     group.clear();
                     landed.clear();
@@ -103,12 +116,12 @@ final class BatchEncoder {
                     bytes = 0;
                 }
             }
-            out.finish(Map.of(ParquetFile.BATCHES_KEY, ids.encoded(), ParquetFile.SCHEMA_KEY, signal.schema()));
+            return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
         }
-        return ids;
     }
 
-    private static SealedColumns columns(Signal signal, LandedBatch batch, ByteBuffer sealed) throws MalformedBatchException {
+    private static SealedColumns columns(Signal signal, LandedBatch batch, ByteBuffer sealed)
+            throws MalformedBatchException {
         SealedColumns columns = SealedColumns.of(signal, sealed);
         if (columns.rows() != batch.rows()) {
             throw new MalformedBatchException("it has " + columns.rows() + " rows, expected " + batch.rows());

@@ -26,6 +26,12 @@ final class Catalogue {
     private long pendingRows;
     private long pendingBatches;
 
+    /// The sum of [LandedBatch#countedRows] of all landed batches.
+    private long countedRows;
+
+    /// The batches of the open landing file. Its entry in [#pending] gets them when it is closed.
+    private final List<LandedBatch> openBatches = new ArrayList<>();
+
     /// A consistent snapshot of everything that is stored.
     record View(List<LandedFile> pending, List<ParquetFile> files) {}
 
@@ -35,7 +41,7 @@ final class Catalogue {
         pendingOfTenants = new FairShares(clocks);
     }
 
-    /// Adds a landing file, either a new one or one left by an earlier run.
+    /// Adds a landing file, either a new one without batches, or a closed one left by an earlier run.
     synchronized void add(LandedFile segment) {
         pending.put(segment.number(), segment);
         countPending(segment.batches());
@@ -51,17 +57,18 @@ final class Catalogue {
         if (segment == null || segment.closed()) {
             throw new IllegalStateException("batches landed in a closed file: " + number);
         }
-        List<LandedBatch> all = new ArrayList<>(segment.batches());
-        all.addAll(batches);
-        pending.put(number, new LandedFile(number, segment.file(), all, segment.openedNanos(), false));
+        openBatches.addAll(batches);
         countPending(batches);
     }
 
     synchronized void close(long number) {
-        pending.computeIfPresent(
-                number,
-                (key, open) -> new LandedFile(number, open.file(), open.batches(), open.openedNanos(), true));
+        pending.computeIfPresent(number, (key, open) -> withOpenBatches(open, true));
+        openBatches.clear();
         closedBell.ring();
+    }
+
+    private LandedFile withOpenBatches(LandedFile open, boolean closed) {
+        return new LandedFile(open.number(), open.file(), List.copyOf(openBatches), open.openedNanos(), closed);
     }
 
     /// Waits until a landing file is closed, for at most `maxNanos`. Called only by the converter's thread.
@@ -82,7 +89,10 @@ final class Catalogue {
             throw new IllegalStateException("converted twice: " + number);
         }
         addFiles(parquet);
-        segment.batches().forEach(batch -> pendingOfTenants.give(batch.tenant(), batch.countedRows()));
+        for (LandedBatch batch : segment.batches()) {
+            pendingOfTenants.give(batch.tenant(), batch.countedRows());
+            countedRows -= batch.countedRows();
+        }
         setPending(pendingRows - segment.rows(), pendingBatches - segment.batches().size());
     }
 
@@ -98,7 +108,10 @@ final class Catalogue {
     }
 
     synchronized View view() {
-        return new View(List.copyOf(pending.values()), List.copyOf(files.values()));
+        List<LandedFile> landed = pending.values().stream()
+                .map(segment -> segment.closed() ? segment : withOpenBatches(segment, false))
+                .toList();
+        return new View(landed, List.copyOf(files.values()));
     }
 
     /// Rows that are on disk but not yet in Parquet.
@@ -111,7 +124,7 @@ final class Catalogue {
     ///
     /// @param maxRows that may wait for conversion to Parquet, counted as in [LandedBatch#countedRows]
     synchronized boolean admits(TenantId tenant, long maxRows) {
-        long free = maxRows - pendingRows - pendingBatches * LandedBatch.EXTRA_ROWS;
+        long free = maxRows - countedRows;
         return free >= 0 && pendingOfTenants.admits(tenant, 0, free);
     }
 
@@ -123,7 +136,10 @@ final class Catalogue {
     }
 
     private void countPending(List<LandedBatch> batches) {
-        batches.forEach(batch -> pendingOfTenants.take(batch.tenant(), batch.countedRows()));
+        for (LandedBatch batch : batches) {
+            pendingOfTenants.take(batch.tenant(), batch.countedRows());
+            countedRows += batch.countedRows();
+        }
         setPending(
                 pendingRows + batches.stream().mapToLong(LandedBatch::rows).sum(), pendingBatches + batches.size());
     }

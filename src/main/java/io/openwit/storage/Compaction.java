@@ -122,19 +122,15 @@ final class Compaction {
             batches.addAll(ParquetFile.batches(source.path(), ParquetFooter.read(source.path())));
         }
         Signal signal = sources.getFirst().signal();
-        Map<String, String> metadata =
-                Map.of(ParquetFile.BATCHES_KEY, batches.encoded(), ParquetFile.SCHEMA_KEY, signal.schema());
+        Map<String, String> metadata = ParquetFile.metadata(signal, batches);
         String name = LandedFile.stem(numbers.getAndIncrement()) + ParquetFile.SUFFIX;
-        Path draft = temporary.resolve(name);
         Path file = directoryOf(sources.getFirst()).resolve(name);
-        try {
-            ParquetMerge.merge(
-                    draft, signal, sources.stream().map(ParquetFile::path).toList(), metadata, stopping);
-            ForcedFiles.force(draft);
-            ForcedFiles.rename(draft, file);
-            return ParquetFile.of(file, batches, nowNanos);
+        try (Drafts drafts = ForcedFiles.drafts(temporary, 1)) {
+            ParquetFooter footer = ParquetMerge.merge(
+                    drafts.of(file), signal, sources.stream().map(ParquetFile::path).toList(), metadata, stopping);
+            drafts.publish();
+            return ParquetFile.of(file, footer, batches, nowNanos);
         } catch (IOException e) {
-            Files.deleteIfExists(draft);
             Files.deleteIfExists(file);
             throw e;
         }

@@ -7,6 +7,7 @@ import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.storage.BatchEncoder.Encoded;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -82,7 +83,11 @@ final class Converter implements Stepper {
         this.onConverted = onConverted;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        this.encoder = new BatchEncoder(sql::isStopping);
+        this.encoder = new BatchEncoder(() -> {
+            if (sql.isStopping()) {
+                throw new IOException("storage is stopping");
+            }
+        });
         this.notBefore = clocks.monotonicNanos();
     }
 
@@ -136,28 +141,8 @@ final class Converter implements Stepper {
                 batch.names().forEach(ids::add);
             }
         }
-        List<ParquetFile> files = new ArrayList<>();
-        long bytes = 0;
-        for (Map.Entry<Group, List<LandedBatch>> entry : groups.entrySet()) {
-            Group group = entry.getKey();
-            Path draft = directory.resolve("tmp").resolve(LandedFile.stem(segment.number()) + ParquetFile.SUFFIX);
-            BatchRanges written = encoder.write(
-                    draft,
-                    group.signal(),
-                    landed,
-                    entry.getValue(),
-                    (batch, cause) -> quarantine(landed, batch, cause));
-            if (written.ranges().isEmpty()) {
-                continue;
-            }
-            ForcedFiles.force(draft);
-            bytes += Files.size(draft);
-            Path home = directory.resolve("parquet").resolve(group.directory());
-            ForcedFiles.createDirectories(home);
-            Path file = home.resolve(LandedFile.stem(segment.number()) + ParquetFile.SUFFIX);
-            ForcedFiles.rename(draft, file);
-            files.add(ParquetFile.of(file, written, clocks.monotonicNanos()));
-        }
+        List<ParquetFile> files = write(segment, landed, groups);
+        long bytes = files.stream().mapToLong(ParquetFile::bytes).sum();
         known.addStored(ids);
         sql.converted(segment, files);
         known.removeLanded(segment.batches());
@@ -174,6 +159,33 @@ final class Converter implements Stepper {
         LOG.log(Level.FINE, "landing file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
             segment.file().getFileName(), segment.rows(), files.size(), bytes
         });
+    }
+
+    /// Writes a Parquet file for each group. All are on disk when this returns.
+    private List<ParquetFile> write(LandedFile segment, LandedRows landed, Map<Group, List<LandedBatch>> groups)
+            throws IOException {
+        String name = LandedFile.stem(segment.number()) + ParquetFile.SUFFIX;
+        List<ParquetFile> files = new ArrayList<>();
+        try (Drafts drafts = ForcedFiles.drafts(directory.resolve("tmp"), groups.size())) {
+            for (Map.Entry<Group, List<LandedBatch>> entry : groups.entrySet()) {
+                Group group = entry.getKey();
+                Path file = directory.resolve("parquet").resolve(group.directory()).resolve(name);
+                Optional<Encoded> encoded = encoder.write(
+                        () -> drafts.of(file),
+                        group.signal(),
+                        landed,
+                        entry.getValue(),
+                        (batch, cause) -> quarantine(landed, batch, cause));
+                if (encoded.isPresent()) {
+                    Encoded its = encoded.get();
+                    files.add(ParquetFile.of(file, its.footer(), its.batches(), clocks.monotonicNanos()));
+                } else {
+                    drafts.remove(file);
+                }
+            }
+            drafts.publish();
+        }
+        return files;
     }
 
     private void putAside(LandedFile segment, Map<LandedBatch, String> damaged) throws IOException {

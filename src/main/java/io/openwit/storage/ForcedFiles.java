@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,11 +25,9 @@ final class ForcedFiles {
         DISK.syncDirectory(directory);
     }
 
-    /// Forces the content of a file that was written through another channel.
-    static void force(Path file) throws IOException {
-        try (DiskFile written = DISK.open(file)) {
-            written.force();
-        }
+    /// Begins to write at most this many files.
+    static Drafts drafts(Path temporary, int files) {
+        return new Drafts(DISK, temporary, files);
     }
 
     /// Replaces a small text file atomically, as [Disk#replace].

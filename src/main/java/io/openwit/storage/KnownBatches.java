@@ -16,9 +16,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /// The exact set of stored batches. A watermark would lose batches that arrive late and store repeated ones twice.
 /// Thread-safe.
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// bit too, and is known as long as the rows are stored.
 ///
 /// Ids of landed batches are in memory. Their number is limited by the rows that may wait for conversion. Batches in
-/// Parquet have one bit each on disk, in pages of 32,768 bits, and the most recently used pages are cached. Memory use
-/// therefore does not grow with the amount of stored data.
+/// Parquet have one bit each, in pages of 32,768 bits. The most recently used pages are cached. A page is written to the
+/// disk when it is evicted. Memory use therefore does not grow with the amount of stored data.
 ///
 /// ```
 /// known/n1-5e0f93aa-3-0     CRC32C of the rest, then one bit for each sequence number of the run from 0 to 32,767
@@ -44,12 +44,11 @@ final class KnownBatches {
 
     private final Path directory;
     private final Set<BatchId> landed = new HashSet<>();
-    private final Map<PageName, BitSet> pages = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<PageName, BitSet> eldest) {
-            return size() > PAGES_IN_MEMORY;
-        }
-    };
+
+    /// The page that was not used for the longest time comes first.
+    private final SequencedMap<PageName, Page> pages = new LinkedHashMap<>(16, 0.75f, true);
+
+    private int mostPages = PAGES_IN_MEMORY;
 
     /// For each run of a node, the highest sequence number that was removed.
     private final Map<Run, Long> dropped = new LinkedHashMap<>() {
@@ -65,6 +64,18 @@ final class KnownBatches {
         }
     }
 
+    private static final class Page {
+        /// Has its full size from the beginning. A set that grows can take twice as much memory.
+        private final BitSet bits = new BitSet(1 << PAGE_SHIFT);
+
+        /// Whether the page differs from its file.
+        private boolean isChanged;
+
+        Page(BitSet saved) {
+            bits.or(saved);
+        }
+    }
+
     /// @param directory an empty directory that only this object uses
     KnownBatches(Path directory) {
         this.directory = directory;
@@ -73,7 +84,7 @@ final class KnownBatches {
     /// @throws IOException the batch's page cannot be read, so the answer is unknown
     synchronized boolean contains(BatchId id) throws IOException {
         return landed.contains(id)
-                || page(PageName.of(Run.of(id), id.sequence())).get((int) id.sequence() & PAGE_MASK);
+                || page(PageName.of(Run.of(id), id.sequence())).bits.get((int) id.sequence() & PAGE_MASK);
     }
 
     /// Whether all of these batches are known.
@@ -94,9 +105,18 @@ final class KnownBatches {
         if (landed.stream().anyMatch(id -> Run.of(id).equals(run))) {
             return true;
         }
+        Set<Path> inMemory = new HashSet<>();
+        for (Map.Entry<PageName, Page> page : pages.entrySet()) {
+            if (page.getKey().run().equals(run)) {
+                if (!page.getValue().bits.isEmpty()) {
+                    return true;
+                }
+                inMemory.add(file(page.getKey()));
+            }
+        }
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, run + "-*")) {
             for (Path file : files) {
-                if (!read(file).isEmpty()) {
+                if (!inMemory.contains(file) && !read(file).isEmpty()) {
                     return true;
                 }
             }
@@ -151,32 +171,43 @@ final class KnownBatches {
         return landed.size() + pages.size();
     }
 
+    /// Sets how many pages may be in memory, and moves the others to the disk.
+    synchronized void limitPages(int most) throws IOException {
+        mostPages = most;
+        evictDownTo(most);
+    }
+
     private void mark(BatchRanges ids, boolean stored) throws IOException {
-        PageName name = null;
-        BitSet page = new BitSet();
         for (Range range : ids.ranges()) {
             // After the largest possible sequence number, `first` overflows and becomes negative.
             for (long first = range.first(); first >= 0 && first <= range.last(); first = (first | PAGE_MASK) + 1) {
-                PageName next = PageName.of(range.run(), first);
-                if (!next.equals(name)) {
-                    save(name, page);
-                    name = next;
-                    page = (BitSet) page(next).clone();
-                }
+                Page page = page(PageName.of(range.run(), first));
                 long last = Math.min(range.last(), first | PAGE_MASK);
-                page.set((int) first & PAGE_MASK, ((int) last & PAGE_MASK) + 1, stored);
+                page.bits.set((int) first & PAGE_MASK, ((int) last & PAGE_MASK) + 1, stored);
+                page.isChanged = true;
             }
         }
-        save(name, page);
     }
 
-    private BitSet page(PageName name) throws IOException {
-        BitSet page = pages.get(name);
+    private Page page(PageName name) throws IOException {
+        Page page = pages.get(name);
         if (page == null) {
-            page = read(file(name));
+            evictDownTo(Math.max(0, mostPages - 1));
+            page = new Page(read(file(name)));
             pages.put(name, page);
         }
         return page;
+    }
+
+    /// A page that cannot be saved stays in memory.
+    private void evictDownTo(int most) throws IOException {
+        while (pages.size() > most) {
+            Map.Entry<PageName, Page> eldest = pages.firstEntry();
+            if (eldest.getValue().isChanged) {
+                save(eldest.getKey(), eldest.getValue().bits);
+            }
+            pages.pollFirstEntry();
+        }
     }
 
     private Path file(PageName name) {
@@ -195,17 +226,13 @@ final class KnownBatches {
     }
 
     /// Replaces a page atomically, so that a full disk leaves the old page intact.
-    private void save(@Nullable PageName name, BitSet page) throws IOException {
-        if (name == null) {
-            return;
-        }
+    private void save(PageName name, BitSet page) throws IOException {
         byte[] bits = page.toByteArray();
         ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + bits.length);
         bytes.putInt(checksum(ByteBuffer.wrap(bits))).put(bits);
         Path draft = directory.resolve("draft");
         Files.write(draft, bytes.array());
         Files.move(draft, file(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        pages.put(name, page);
     }
 
     private static int checksum(ByteBuffer bytes) {

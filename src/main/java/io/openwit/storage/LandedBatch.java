@@ -31,6 +31,10 @@ record LandedBatch(
     /// is in Parquet, about 500 bytes, so batches of one row would fill the heap before the rows reach their limit.
     static final int EXTRA_ROWS = 4;
 
+    /// A batch of large rows counts as one row for this many sealed bytes, because the time for its conversion and its
+    /// room on the disk depend on its bytes.
+    static final int BYTES_PER_ROW = 2 << 10;
+
     private static final long DAY_NANOS = 86_400_000_000_000L;
 
     /// The names under which storage knows the batch: its id, and its origin if no row of the batch was removed.
@@ -46,7 +50,7 @@ record LandedBatch(
 
     /// What the batch takes of the limits for landed rows.
     long countedRows() {
-        return rows + EXTRA_ROWS;
+        return Math.max(rows + EXTRA_ROWS, sealedBytes / BYTES_PER_ROW);
     }
 
     /// The UTC day of the newest row. It depends only on the batch's content, so a restored batch gets the same day.

@@ -1,16 +1,19 @@
 package io.openwit.storage;
 
+import io.openwit.disk.DiskError;
 import io.openwit.model.Signal;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.ParquetFooter;
+import io.openwit.storage.BatchEncoder.Encoded;
+import io.openwit.telemetry.Metrics;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -26,7 +29,8 @@ final class LandedCopies {
 
     private final Path temporary;
     private final Map<Long, Map<Signal, List<Copy>>> copies = new HashMap<>();
-    private final BatchEncoder encoder = new BatchEncoder(() -> false);
+    private final CopiesInMemory inMemory;
+    private final BatchEncoder encoder;
     private long number;
 
     /// A file with the rows of some batches of a landing file.
@@ -58,8 +62,10 @@ final class LandedCopies {
     }
 
     /// @param temporary an empty directory
-    LandedCopies(Path temporary) {
+    LandedCopies(Path temporary, Metrics metrics) {
         this.temporary = temporary;
+        inMemory = new CopiesInMemory(metrics);
+        encoder = new BatchEncoder(inMemory::checkLimit);
     }
 
     /// Copies what has landed since the last call, and returns all copies of a signal. The caller must call [#release]
@@ -90,13 +96,10 @@ final class LandedCopies {
         List<LandedBatch> batches = new ArrayList<>(segment.batches().subList(first, end));
         batches.removeIf(batch -> batch.signal() != signal);
         Path file = temporary.resolve("landed-" + number++ + ParquetFile.SUFFIX);
-        long written = batches.isEmpty() ? 0 : write(segment, signal, batches, file);
-        FileTimes times = written > 0 ? FileTimes.of(file, ParquetFooter.read(file)) : new FileTimes(true, Map.of());
-        List<Copy> replaced = all.subList(kept, all.size());
-        replaced.forEach(copy -> copy.isReplaced = true);
-        replaced.forEach(LandedCopies::deleteIfUnused);
-        replaced.clear();
-        all.add(new Copy(file, first, end, written, times));
+        Optional<ParquetFooter> written = batches.isEmpty() ? Optional.empty() : write(segment, signal, batches, file);
+        FileTimes times = written.isPresent() ? FileTimes.of(file, written.get()) : new FileTimes(true, Map.of());
+        retire(all.subList(kept, all.size()));
+        all.add(new Copy(file, first, end, written.map(ParquetFooter::rows).orElse(0L), times));
     }
 
     private static long rows(LandedFile segment, Signal signal, int first) {
@@ -106,41 +109,76 @@ final class LandedCopies {
                 .sum();
     }
 
-    private long write(LandedFile segment, Signal signal, List<LandedBatch> batches, Path file)
+    /// Writes the file to the disk, or into memory if the disk is full.
+    ///
+    /// @return empty if there are no rows, and so no file
+    private Optional<ParquetFooter> write(LandedFile segment, Signal signal, List<LandedBatch> batches, Path file)
             throws IOException {
-        List<LandedBatch> refused = new ArrayList<>();
-        try (LandedRows landed = encoder.open(segment.file())) {
-            // The converter also skips damaged batches, and raises the alarm for them.
-            batches.removeAll(landed.damaged(batches).keySet());
-            encoder.write(file, signal, landed, batches, (batch, cause) -> refused.add(batch));
+        try {
+            return encode(segment, signal, batches, () -> file);
+        } catch (IOException e) {
+            if (!DiskError.isFull(e)) {
+                throw e;
+            }
         }
-        return batches.stream().mapToLong(LandedBatch::rows).sum()
-                - refused.stream().mapToLong(LandedBatch::rows).sum();
+        try {
+            Optional<ParquetFooter> written = encode(segment, signal, batches, () -> inMemory.create(file));
+            inMemory.checkLimit();
+            return written;
+        } catch (IOException | RuntimeException e) {
+            delete(file);
+            throw e;
+        }
+    }
+
+    /// Leaves out batches that are damaged or cannot be written. The converter does the same, and raises the alarms.
+    private Optional<ParquetFooter> encode(
+            LandedFile segment, Signal signal, List<LandedBatch> batches, BatchEncoder.Target target)
+            throws IOException {
+        try (LandedRows landed = encoder.open(segment.file())) {
+            Map<LandedBatch, String> damaged = landed.damaged(batches);
+            List<LandedBatch> whole = batches.stream().filter(batch -> !damaged.containsKey(batch)).toList();
+            return encoder.write(target, signal, landed, whole, (batch, cause) -> {}).map(Encoded::footer);
+        }
     }
 
     void release(List<Copy> held) {
         held.forEach(copy -> copy.readers--);
-        held.forEach(LandedCopies::deleteIfUnused);
+        held.forEach(this::deleteIfUnused);
     }
 
     /// Deletes the copies of a landing file that is in Parquet now, as soon as no query reads them.
     void converted(LandedFile segment) {
         Map<Signal, List<Copy>> old = copies.remove(segment.number());
         if (old != null) {
-            for (List<Copy> all : old.values()) {
-                all.forEach(copy -> copy.isReplaced = true);
-                all.forEach(LandedCopies::deleteIfUnused);
-            }
+            old.values().forEach(this::retire);
         }
     }
 
-    private static void deleteIfUnused(Copy copy) {
+    /// Deletes all copies, as soon as no query reads them.
+    void close() {
+        copies.values().forEach(signals -> signals.values().forEach(this::retire));
+        copies.clear();
+    }
+
+    /// Empties the list. Its files are deleted as soon as no query reads them.
+    private void retire(List<Copy> old) {
+        old.forEach(copy -> copy.isReplaced = true);
+        old.forEach(this::deleteIfUnused);
+        old.clear();
+    }
+
+    private void deleteIfUnused(Copy copy) {
         if (copy.isReplaced && copy.readers == 0) {
-            try {
-                Files.deleteIfExists(copy.file);
-            } catch (IOException e) {
-                LOG.log(Level.FINE, "{0} stays until the next start: {1}", new Object[] {copy.file, e.getMessage()});
-            }
+            delete(copy.file);
+        }
+    }
+
+    private void delete(Path file) {
+        try {
+            inMemory.delete(file);
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "{0} stays until the next start: {1}", new Object[] {file, e.getMessage()});
         }
     }
 }

@@ -279,6 +279,11 @@ final class LandingFile implements AutoCloseable {
                 at += moved;
             }
             out.force(true);
+        } catch (IOException e) {
+            // On a full disk the draft would take the room of others.
+            Files.deleteIfExists(draft);
+            throw new IOException(
+                    path + " cannot be copied, which needs " + bytes + " free bytes: " + e.getMessage(), e);
         }
         ForcedFiles.rename(draft, path);
     }

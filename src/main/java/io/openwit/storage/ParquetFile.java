@@ -5,10 +5,10 @@ import io.openwit.model.TenantId;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.ParquetFooter;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.LocalDate;
+import java.util.Map;
 
 /// A finished Parquet file, `parquet/tenant=T/signal=S/day=YYYY-MM-DD/NNNN.parquet`.
 ///
@@ -33,9 +33,9 @@ record ParquetFile(
     /// Key in the file's metadata for the signal and the version of its columns.
     static final String SCHEMA_KEY = "openwit.schema";
 
-    /// Describes a file that was just written.
-    static ParquetFile of(Path path, BatchRanges batches, long nowNanos) throws IOException {
-        return of(path, ParquetFooter.read(path), batches, nowNanos);
+    /// The key-value metadata of a file with these batches.
+    static Map<String, String> metadata(Signal signal, BatchRanges batches) {
+        return Map.of(BATCHES_KEY, batches.encoded(), SCHEMA_KEY, signal.schema());
     }
 
     /// Reads tenant, signal and day from the names of the file's directories, and the rest from its metadata.
@@ -50,7 +50,7 @@ record ParquetFile(
                     new TenantId(valueOf(path.getName(names - 4), "tenant=")),
                     signal,
                     LocalDate.parse(valueOf(path.getName(names - 2), "day=")),
-                    Files.size(path),
+                    footer.fileBytes(),
                     batches.ranges().size(),
                     FileTimes.of(path, footer),
                     footer.isMergeable(signal),

@@ -8,6 +8,7 @@ import static io.openwit.storage.QueryFailedException.Reason.TOO_LARGE;
 
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
+import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.ResultSet;
@@ -64,7 +65,8 @@ final class SqlStore implements SqlQuery, AutoCloseable {
             Path temporary,
             Catalogue catalogue,
             Clocks clocks,
-            BufferAllocator allocator)
+            BufferAllocator allocator,
+            Metrics metrics)
             throws SQLException, IOException {
         this.config = config;
         this.parquet = parquet;
@@ -73,7 +75,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
         this.clocks = clocks;
         this.allocator = allocator;
         this.slots = new Semaphore(config.maxQueries());
-        this.copies = new LandedCopies(temporary);
+        this.copies = new LandedCopies(temporary, metrics);
         this.engine = open();
     }
 
@@ -183,6 +185,9 @@ final class SqlStore implements SqlQuery, AutoCloseable {
         Catalogue.View stored = catalogue.view();
         Snapshot snapshot = new Snapshot(stored.files());
         try {
+            if (closed) {
+                throw new IOException("storage is stopping");
+            }
             for (LandedFile segment : stored.pending()) {
                 for (Signal signal : signals) {
                     snapshot.add(segment, signal);
@@ -314,6 +319,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
         try {
             if (!closed) {
                 closed = true;
+                copies.close();
                 engine.close();
             }
         } finally {

@@ -61,8 +61,11 @@ public record StorageConfig(
         }
     }
 
-    /// The production defaults. A landing file is closed at 250,000 rows, 64 MiB or 30 s; SQL has 1 GiB and two
+    /// The production defaults. A landing file is closed at 250,000 rows, 256 MiB or 30 s; SQL has 1 GiB and two
     /// threads.
+    ///
+    /// A landing file becomes a Parquet file for each of its tenants. With a lower limit for its bytes, the small
+    /// batches of 1,000 tenants would close it every few seconds.
     public static StorageConfig of(Path dir, String bindHost, int port) {
         return new StorageConfig(
                 dir,
@@ -70,7 +73,7 @@ public record StorageConfig(
                 port,
                 Duration.ofSeconds(30),
                 250_000,
-                64L << 20,
+                256L << 20,
                 1_000_000,
                 64 << 20,
                 64,

@@ -87,7 +87,7 @@ public final class StorageNode implements AutoCloseable {
             Catalogue catalogue = new Catalogue(telemetry.metrics(), clocks);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            SqlStore sql = new SqlStore(config, parquet, temporary, catalogue, clocks, allocator);
+            SqlStore sql = new SqlStore(config, parquet, temporary, catalogue, clocks, allocator, telemetry.metrics());
             opened.push(sql);
             KnownBatches known = new KnownBatches(knownPages);
             AtomicLong numbers = new AtomicLong(

@@ -24,6 +24,11 @@ final class StorageRecovery {
     private static final String LOST_ALARM = "storage-landing-damaged";
     private static final String PARQUET_ALARM = "storage-parquet-damaged";
 
+    /// Pages of [KnownBatches] in memory while they are rebuilt: 64 MiB, or three days of 1,000 batches a second. A
+    /// file has batches from all over its day. If the pages of a day did not fit, they would be written once for each
+    /// tenant.
+    private static final int REBUILD_PAGES = 16_384;
+
     private StorageRecovery() {}
 
     /// @param directory the storage node's data directory
@@ -38,6 +43,7 @@ final class StorageRecovery {
         Set<Long> owned = new TreeSet<>();
         landed.forEach(file -> owned.add(LandedFile.numberOf(fileName(file))));
         long highest = 0;
+        known.limitPages(REBUILD_PAGES);
         for (Path file : parquetFiles(directory.resolve("parquet"))) {
             long number = LandedFile.numberOf(fileName(file));
             highest = Math.max(highest, number);
@@ -48,6 +54,7 @@ final class StorageRecovery {
                 addParquet(file, known, catalogue, nowNanos, telemetry);
             }
         }
+        known.limitPages(KnownBatches.PAGES_IN_MEMORY);
         addQuarantined(directory.resolve("quarantine"), known);
         for (Path file : landed) {
             highest = Math.max(highest, LandedFile.numberOf(fileName(file)));
@@ -70,12 +77,12 @@ final class StorageRecovery {
         return files;
     }
 
-    /// Lists the Parquet files of each directory from youngest to oldest, so that a merged file comes before its
-    /// sources.
+    /// Lists the Parquet files from youngest to oldest, so that a merged file comes before its sources, and files with
+    /// neighbouring batches follow one another.
     private static List<Path> parquetFiles(Path parquet) throws IOException {
         try (Stream<Path> all = Files.walk(parquet, 4)) {
             return all.filter(file -> fileName(file).matches("[0-9]{10}\\.parquet"))
-                    .sorted(Comparator.reverseOrder())
+                    .sorted(Comparator.comparing(StorageRecovery::fileName).reversed())
                     .toList();
         }
     }

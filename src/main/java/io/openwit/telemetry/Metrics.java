@@ -182,6 +182,9 @@ public final class Metrics {
             "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
     public final Gauge storagePendingSeconds =
             gauge("openwit_storage_pending_seconds", "Age of the oldest landing file that is not yet in Parquet files");
+    public final Gauge storageCopiesInMemory = gauge(
+            "openwit_storage_copies_in_memory_bytes",
+            "Copies of landed rows that queries read from memory, because the disk is full");
     public final Gauge storageParquetFiles = gauge("openwit_storage_parquet_files", "Parquet files that queries read");
 
     public final Gauge kafkaPartitions =

@@ -153,7 +153,7 @@ class FullDiskTest {
     }
 
     /// Fills the volume until at most `leftBytes` are free.
-    private static void fill(Path filler, long leftBytes) throws IOException {
+    static void fill(Path filler, long leftBytes) throws IOException {
         byte[] block = new byte[4096];
         try (OutputStream out = Files.newOutputStream(filler)) {
             while (filler.toFile().getUsableSpace() > leftBytes) {

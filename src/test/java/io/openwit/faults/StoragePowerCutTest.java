@@ -2,33 +2,29 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redelivery;
-import io.openwit.handoff.TestBatches;
 import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageConfig;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Storage has its own disk, and the power is cut directly after an answer. Unforced data is lost, unlike after a `kill
 /// -9`.
 class StoragePowerCutTest {
     private static final int CUTS = 2 * Surroundings.SCALE;
     private static final int BATCHES = 12;
-    private static final int ROWS = 2;
+    private static final int ROWS = StoredBatches.ROWS;
     private static final long DISK_BYTES = 1L << 30;
 
     @Test
@@ -40,13 +36,8 @@ class StoragePowerCutTest {
             Map<String, String> settings = Shape.common(data, "s1");
             for (int cut = 0; cut < CUTS; cut++) {
                 try (NodeProcess storage = NodeProcess.start(directory, "storage", settings)) {
-                    FlightEndpoint endpoint = new FlightEndpoint("127.0.0.1", storage.port("flight"));
-                    try (Redelivery sender = new Redelivery(HandoffConfig.to(endpoint), RunningStorage.CLOCKS)) {
-                        sender.listen(answered::add, _ -> {});
-                        send(sender, cut * BATCHES);
-                        sender.awaitAnswers();
-                        disk.cutPower();
-                    }
+                    answered.addAll(StoredBatches.send(storage.port("flight"), cut * BATCHES, BATCHES, 1));
+                    disk.cutPower();
                     storage.kill();
                 }
                 disk.unmount();
@@ -61,10 +52,27 @@ class StoragePowerCutTest {
         }
     }
 
-    private static void send(Redelivery sender, int first) throws Exception {
-        for (int i = first; i < first + BATCHES; i++) {
-            sender.send(BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), new TenantId("acme"), Signal.LOGS, ROWS,
-                    TestBatches.logs(new TenantId("acme"), "a" + i, "b" + i).rows());
+    /// The files of a few tenants are forced one by one, and those of many with their whole file system.
+    @ParameterizedTest
+    @ValueSource(ints = {3, 60})
+    void parquetFilesAreThereWhenTheirLandingFileIsGone(int tenants, @TempDir Path directory) throws Exception {
+        Needs.loopDevices();
+        try (Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {
+            StorageConfig config = StorageConfig.of(disk.path().resolve("storage"), "127.0.0.1", 0)
+                    .withFlush(Duration.ofHours(1), tenants * ROWS);
+            try (RunningStorage storage = RunningStorage.start(config)) {
+                assertThat(StoredBatches.send(storage.node.port(), 0, tenants, tenants)).hasSize(tenants);
+                storage.convertAll();
+                disk.cutPower();
+            }
+            disk.unmount();
+            disk.mount();
+
+            assertThat(config.dir().resolve("landing")).isEmptyDirectory();
+            try (RunningStorage storage = RunningStorage.start(config)) {
+                assertThat(storage.telemetry.alarms().standing()).isEmpty();
+                assertThat(Account.count(storage, "logs where body like 'a%'")).isEqualTo(tenants);
+            }
         }
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.model.Signal;
+import io.openwit.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ class EngineTest {
 
     private static ParquetFile described(Path file) {
         try {
-            return ParquetFile.of(file, BatchRanges.decode(""), 0);
+            return ParquetFile.of(file, ParquetFooter.read(file), BatchRanges.decode(""), 0);
         } catch (IOException e) {
             throw new AssertionError(e);
         }

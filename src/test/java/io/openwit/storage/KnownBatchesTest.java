@@ -88,8 +88,41 @@ class KnownBatchesTest {
     }
 
     @Test
+    void aRunIsKnownByItsNewestPagesWhereverTheyAre() throws Exception {
+        KnownBatches known = new KnownBatches(dir);
+        BatchRanges.Run run = BatchRanges.Run.of(id(0, 7));
+
+        known.addStored(ranges(id(0, 7)));
+        assertThat(dir).isEmptyDirectory();
+        assertThat(known.containsAny(run)).as("in memory").isTrue();
+
+        known.limitPages(0);
+        assertThat(known.containsAny(run)).as("on the disk").isTrue();
+
+        known.removeStored(ranges(id(0, 7)));
+        assertThat(known.containsAny(run)).as("removed in memory only").isFalse();
+    }
+
+    @Test
+    void aPageThatCannotBeSavedIsNotForgotten() throws Exception {
+        KnownBatches known = new KnownBatches(dir);
+        known.limitPages(1);
+        known.addStored(ranges(id(0, 7)));
+        Path inTheWay = Files.createDirectory(dir.resolve("draft"));
+
+        assertThatThrownBy(() -> known.contains(id(1, 7))).isInstanceOf(IOException.class);
+        assertThat(known.contains(id(0, 7))).isTrue();
+
+        Files.delete(inTheWay);
+        assertThat(known.contains(id(1, 7))).isFalse();
+        assertThat(known.contains(id(0, 7))).isTrue();
+    }
+
+    @Test
     void aDamagedPageIsNoticedAndNobodyGuesses() throws Exception {
-        new KnownBatches(dir).addStored(ranges(id(0, 7), id(0, 70)));
+        KnownBatches known = new KnownBatches(dir);
+        known.addStored(ranges(id(0, 7), id(0, 70)));
+        known.limitPages(0);
         Path page;
         try (Stream<Path> all = Files.list(dir)) {
             page = all.toList().getFirst();

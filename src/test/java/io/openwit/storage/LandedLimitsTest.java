@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.flight.BatchMetadata;
+import io.openwit.handoff.TestClocks;
 import io.openwit.model.TenantId;
 import io.openwit.storage.LandingFile.Arrival;
 import io.openwit.telemetry.Telemetry;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,20 +26,24 @@ class LandedLimitsTest {
     Path dir;
 
     private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-    private final Catalogue catalogue = new Catalogue(telemetry.metrics(), RunningStorage.CLOCKS);
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
+    private final Catalogue catalogue = new Catalogue(telemetry.metrics(), clocks);
 
     private LandedFile land(int batches, int rows) throws Exception {
+        return land(batches, rows, SealedLogs.of("acme", rows, "b"));
+    }
+
+    private LandedFile land(int batches, int rows, ByteBuffer sealed) throws Exception {
         List<Arrival> arrivals = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             byte[] json = metadata("acme", id(i), rows).getBytes(UTF_8);
-            arrivals.add(new Arrival(
-                    BatchMetadata.parse(json), json, SealedLogs.of("acme", rows, "b" + i), SealedLogs.MIDNIGHT));
+            arrivals.add(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT));
         }
         Path path = dir.resolve(LandedFile.fileName(1));
         try (LandingFile file = LandingFile.create(path, 1)) {
             List<LandedBatch> landed = file.append(arrivals);
             file.force();
-            return new LandedFile(1, path, landed, 0, true);
+            return new LandedFile(1, path, landed, clocks.monotonicNanos(), true);
         }
     }
 
@@ -54,5 +60,30 @@ class LandedLimitsTest {
 
         assertThat(telemetry.metrics().storagePendingBatches.get()).isZero();
         assertThat(catalogue.admits(ACME, 0)).isTrue();
+    }
+
+    @Test
+    void largeRowsReachTheLimitByTheirBytes() throws Exception {
+        catalogue.add(land(3, 1, ByteBuffer.allocate(1_000 * LandedBatch.BYTES_PER_ROW)));
+
+        assertThat(catalogue.admits(ACME, 3_000)).isTrue();
+        assertThat(catalogue.admits(ACME, 2_999)).isFalse();
+
+        catalogue.converted(1, List.of());
+
+        assertThat(catalogue.admits(ACME, 0)).isTrue();
+    }
+
+    @Test
+    void aMetricShowsHowLongTheOldestLandingFileHasWaited() throws Exception {
+        catalogue.add(land(1, 1));
+
+        clocks.advanceMillis(45_000);
+        catalogue.publishAge();
+        assertThat(telemetry.metrics().storagePendingSeconds.get()).isEqualTo(45);
+
+        catalogue.converted(1, List.of());
+        catalogue.publishAge();
+        assertThat(telemetry.metrics().storagePendingSeconds.get()).isZero();
     }
 }

@@ -46,7 +46,7 @@ public final class RunningStorage implements AutoCloseable {
     };
 
     public final StorageNode node;
-    final Telemetry telemetry = new Telemetry(CLOCKS, OpenTelemetry.noop());
+    public final Telemetry telemetry = new Telemetry(CLOCKS, OpenTelemetry.noop());
     private final ExecutorService streams = Executors.newVirtualThreadPerTaskExecutor();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopping;
@@ -84,7 +84,7 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     /// Converts all landing files on the calling thread. Requires the configuration [#eager].
-    void convertAll() {
+    public void convertAll() {
         await().pollInterval(Duration.ofMillis(5)).until(() -> {
             node.converter().step();
             return node.pendingRows() == 0;

@@ -1,0 +1,40 @@
+package io.openwit.faults;
+
+import io.openwit.handoff.FlightEndpoint;
+import io.openwit.handoff.HandoffConfig;
+import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.TestBatches;
+import io.openwit.model.BatchId;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.storage.RunningStorage;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Sends small batches to a storage.
+final class StoredBatches {
+    static final int ROWS = 2;
+
+    private StoredBatches() {}
+
+    /// Sends batches with consecutive numbers, and waits for the answers. Batch `7` has the bodies `a7` and `b7`.
+    ///
+    /// @param tenants take turns
+    /// @return the batches that storage has answered
+    static List<BatchId> send(int port, int first, int count, int tenants) throws Exception {
+        List<BatchId> answered = new ArrayList<>();
+        HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", port));
+        try (Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
+            sender.listen(answered::add, _ -> {});
+            for (int i = first; i < first + count; i++) {
+                TenantId tenant = new TenantId("t" + i % tenants);
+                ByteBuffer rows = TestBatches.logs(tenant, "a" + i, "b" + i).rows();
+                sender.send(BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), tenant, Signal.LOGS, ROWS, rows);
+            }
+            sender.awaitAnswers();
+        }
+        return answered;
+    }
+}
