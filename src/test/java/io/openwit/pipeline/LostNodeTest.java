@@ -39,6 +39,7 @@ class LostNodeTest {
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 post(node, 0, STORED);
                 node.awaitDone("handoff", Duration.ofSeconds(60));
+                assertStored(storage, STORED * ROWS);
                 storage.kill();
                 post(node, STORED, REQUESTS);
                 Ended beside = replay(data, endpoint);

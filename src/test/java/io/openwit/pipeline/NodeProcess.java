@@ -226,7 +226,9 @@ public final class NodeProcess implements AutoCloseable, Killable {
 
     /// Waits until this follower has processed the whole WAL.
     public void awaitDone(String follower, Duration limit) {
+        // The node samples the lag once a second, so an earlier 0 may be older than the caller's last request.
         await().atMost(limit)
+                .pollDelay(Duration.ofMillis(1_200))
                 .pollInterval(Duration.ofMillis(100))
                 .until(() -> metric("openwit_follower_lag_bytes{follower=\"" + follower + "\"}") == 0);
     }
