@@ -48,6 +48,7 @@ class SlowDiskTest {
             long peak;
             String errors;
             try (NodeProcess node = outside.start(settings)) {
+                warmUp(outside);
                 LoadRun load;
                 try (Strace.Attached delay = Strace.attach(node.pid(), SLOW, "fdatasync", outside.newReport())) {
                     load = outside.load(how -> how.connections(CLIENTS)
@@ -82,5 +83,13 @@ class SlowDiskTest {
             assertThat(account.lost()).as("lost, seed " + seed).isZero();
             assertThat(account.twice()).as("stored twice, seed " + seed).isZero();
         }
+    }
+
+    /// On a busy machine, a new node can spend all of [#SLOW_FOR] on its first requests, whatever its disk does.
+    private static void warmUp(Surroundings outside) throws InterruptedException {
+        LoadRun load = outside.load(how -> how.rowsPerRequest(ROWS_PER_REQUEST));
+        Surroundings.awaitAcknowledged(load, 30 * ROWS_PER_REQUEST);
+        load.stop();
+        assertThat(load.await(Duration.ofSeconds(60))).isTrue();
     }
 }

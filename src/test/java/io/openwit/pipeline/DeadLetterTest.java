@@ -30,6 +30,8 @@ class DeadLetterTest {
             });
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.port());
+            // After a minute the node would send the letter itself, before the operator does.
+            settings.put("handoff.flight.give_up_after", "0s");
             String id;
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, 30)).statusCode()).isEqualTo(200);
