@@ -14,29 +14,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// OpenWit's own code fails on some requests, and the client sends them again.
 class FailedRequestsTest {
-    private final List<Rejects.Rows> kept = new CopyOnWriteArrayList<>();
-    private volatile boolean hasRoom = true;
-
-    private final DoorFixture door = new DoorFixture(new Rejects() {
-        @Override
-        public int maxBytes(ExportRequest request) {
-            return 0;
-        }
-
-        @Override
-        public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rows) {
-            if (hasRoom) {
-                kept.addAll(rows);
-            }
-            return CompletableFuture.completedFuture(hasRoom);
-        }
-    });
+    private final FakeRejects rejects = new FakeRejects();
+    private final List<Rejects.Rows> kept = rejects.kept;
+    private final DoorFixture door = new DoorFixture(rejects);
 
     @AfterEach
     void close() {
@@ -44,13 +29,7 @@ class FailedRequestsTest {
     }
 
     private Outcome export(byte[] bytes) throws BodyRefusedException {
-        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
-            body.write(bytes, 0, bytes.length);
-            Caller caller = new Caller(new TenantId("acme"), "test", Set.of(Signal.LOGS));
-            return door.gateway.submit(new ExportRequest(caller, Signal.LOGS, Encoding.PROTOBUF, body, null, "http"))
-                    .outcome()
-                    .join();
-        }
+        return door.export(new TenantId("acme"), Signal.LOGS, Encoding.PROTOBUF, bytes);
     }
 
     private void failToRead() {
@@ -93,11 +72,11 @@ class FailedRequestsTest {
     void withoutRoomForDeadLettersTheClientKeepsTheRequest() throws Exception {
         byte[] request = DoorFixture.request(Signal.LOGS, 3);
         failToRead();
-        hasRoom = false;
+        rejects.hasRoom = false;
         for (int i = 0; i < 3; i++) {
             assertThat(export(request)).isInstanceOf(Unavailable.class);
         }
-        hasRoom = true;
+        rejects.hasRoom = true;
 
         assertThat(export(request)).isInstanceOf(Rejected.class);
         assertThat(kept).hasSize(1);

@@ -13,29 +13,14 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.source.DoorFixture;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests rejected rows in requests whose other rows are accepted.
 class RejectsTest {
-    private final List<Rejects.Rows> kept = new CopyOnWriteArrayList<>();
-    private volatile boolean hasRoom = true;
-
-    private final DoorFixture door = new DoorFixture(new Rejects() {
-        @Override
-        public int maxBytes(ExportRequest request) {
-            return 1 << 20;
-        }
-
-        @Override
-        public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rows) {
-            kept.addAll(rows);
-            return CompletableFuture.completedFuture(hasRoom);
-        }
-    });
+    private final FakeRejects rejects = new FakeRejects();
+    private final List<Rejects.Rows> kept = rejects.kept;
+    private final DoorFixture door = new DoorFixture(rejects);
 
     @AfterEach
     void close() {
@@ -43,13 +28,7 @@ class RejectsTest {
     }
 
     private Outcome export(Encoding encoding, byte[] bytes) throws BodyRefusedException {
-        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "kafka")) {
-            body.write(bytes, 0, bytes.length);
-            Caller caller = new Caller(new TenantId("acme"), "test", Set.of(Signal.LOGS));
-            return door.gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, null, "kafka"))
-                    .outcome()
-                    .join();
-        }
+        return door.export(new TenantId("acme"), Signal.LOGS, encoding, bytes);
     }
 
     private static byte[] request(long... times) {
@@ -79,7 +58,7 @@ class RejectsTest {
 
     @Test
     void whereTheyHaveToBeKeptAndCannotBeTheRequestComesAgain() throws Exception {
-        hasRoom = false;
+        rejects.hasRoom = false;
 
         assertThat(export(Encoding.PROTOBUF, request(DoorFixture.TIME, -1))).isInstanceOf(Throttled.class);
         assertThat(export(Encoding.PROTOBUF, request(DoorFixture.TIME))).isInstanceOf(Accepted.class);

@@ -27,9 +27,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,19 +38,9 @@ class TenantRulesTest {
             new Normalisation(List.of("password"), List.of("user"), Map.of("status", "code"), KeyCase.KEEP);
     private static final Map<String, Declared> STATUS = Map.of("status", new Declared(Type.INT, true, List.of()));
 
-    private final List<Rejects.Rows> kept = new CopyOnWriteArrayList<>();
-    private final DoorFixture door = new DoorFixture(new Rejects() {
-        @Override
-        public int maxBytes(ExportRequest request) {
-            return 1 << 20;
-        }
-
-        @Override
-        public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rows) {
-            kept.addAll(rows);
-            return CompletableFuture.completedFuture(true);
-        }
-    });
+    private final FakeRejects rejects = new FakeRejects();
+    private final List<Rejects.Rows> kept = rejects.kept;
+    private final DoorFixture door = new DoorFixture(rejects);
 
     @AfterEach
     void close() {
@@ -68,15 +55,7 @@ class TenantRulesTest {
     }
 
     private Accepted export(Encoding encoding, byte[] bytes) throws BodyRefusedException {
-        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
-            body.write(bytes, 0, bytes.length);
-            Caller caller = new Caller(ACME, "test", Set.of(Signal.LOGS));
-            Outcome outcome = door.gateway
-                    .submit(new ExportRequest(caller, Signal.LOGS, encoding, body, null, "http"))
-                    .outcome()
-                    .join();
-            return (Accepted) outcome;
-        }
+        return (Accepted) door.export(ACME, Signal.LOGS, encoding, bytes);
     }
 
     /// One log record for each status. The times are exact, so that they identify the request.

@@ -8,12 +8,10 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.openwit.columnar.OpenedRows;
-import io.openwit.gateway.Caller;
 import io.openwit.gateway.Encoding;
-import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RedactedRecord;
 import io.openwit.gateway.Rejects;
-import io.openwit.gateway.RequestBody;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
@@ -29,9 +27,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,19 +38,9 @@ class SecretsTest {
     private static final String REJECT_ALL =
             "validation.schemas=[{tenant: default, signal: logs, attributes: {absent: {type: int, required: true}}}]";
 
-    private final List<Rejects.Rows> letters = new CopyOnWriteArrayList<>();
-    private final DoorFixture door = new DoorFixture(new Rejects() {
-        @Override
-        public int maxBytes(ExportRequest request) {
-            return 1 << 20;
-        }
-
-        @Override
-        public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rows) {
-            letters.addAll(rows);
-            return CompletableFuture.completedFuture(true);
-        }
-    });
+    private final FakeRejects rejects = new FakeRejects();
+    private final List<Rejects.Rows> letters = rejects.kept;
+    private final DoorFixture door = new DoorFixture(rejects);
 
     @AfterEach
     void close() {
@@ -298,14 +283,7 @@ class SecretsTest {
 
     private Accepted export(Signal signal, Encoding encoding, byte[] bytes) throws Exception {
         door.batches.clear();
-        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
-            body.write(bytes, 0, bytes.length);
-            Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(signal));
-            return (Accepted) door.gateway
-                    .submit(new ExportRequest(caller, signal, encoding, body, null, "http"))
-                    .outcome()
-                    .join();
-        }
+        return (Accepted) door.export(TenantId.DEFAULT, signal, encoding, bytes);
     }
 
     private List<Map<String, Object>> rows(Signal signal) throws Exception {

@@ -18,10 +18,15 @@ import io.opentelemetry.sdk.trace.ReadWriteSpan;
 import io.opentelemetry.sdk.trace.ReadableSpan;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SpanProcessor;
+import io.openwit.gateway.BodyRefusedException;
+import io.openwit.gateway.Caller;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.Quota;
 import io.openwit.gateway.Rejects;
+import io.openwit.gateway.RequestBody;
 import io.openwit.gateway.Routes;
 import io.openwit.gateway.Token;
 import io.openwit.gateway.Tokens;
@@ -201,6 +206,15 @@ public final class DoorFixture implements AutoCloseable {
 
     private static Optional<Token> token(String presented, Set<Signal> signals) {
         return Optional.of(new Token(presented, Token.sha256Of(presented), new TenantId("acme"), signals, null));
+    }
+
+    /// Submits a request as the HTTP door does, and waits for its outcome.
+    public Outcome export(TenantId tenant, Signal signal, Encoding encoding, byte[] bytes) throws BodyRefusedException {
+        try (RequestBody body = gateway.newBody(tenant, "http")) {
+            body.write(bytes, 0, bytes.length);
+            Caller caller = new Caller(tenant, "test", Set.of(signal));
+            return gateway.submit(new ExportRequest(caller, signal, encoding, body, null, "http")).outcome().join();
+        }
     }
 
     /// Number of rows that the node received.
