@@ -55,8 +55,13 @@ final class CriLines {
 
     /// What a runtime writes before the content of a line.
     ///
-    /// @param content where the content begins
-    record Prefix(String time, int stream, boolean isPartial, int content) {}
+    /// @param behind the position behind the tags, where a space or the end of the line follows
+    record Prefix(String time, int stream, boolean isPartial, int behind) {}
+
+    /// A line of a runtime.
+    ///
+    /// @param end the position of its line feed or carriage return, or the end of the text
+    record Line(Prefix prefix, int end) {}
 
     CriLines(JsonText json, LogLine line, LogRequest request) {
         this.json = json;
@@ -69,10 +74,25 @@ final class CriLines {
         streams.forEach(stream -> stream.object.release());
     }
 
-    /// The prefix of the line from `from` to `end`; null if it has none, or is too long.
-    @Nullable Prefix findPrefix(byte[] text, int from, int end) {
+    /// The line that begins at `from`; null if it has no prefix, or is too long. A carriage return ends the line only
+    /// if another prefix follows, because progress bars write it within a line.
+    ///
+    /// @param lineFeed the position of the next line feed, or the end of the text
+    @Nullable Line findLine(byte[] text, int from, int lineFeed) {
+        Prefix prefix = findPrefix(text, from, lineFeed);
+        if (prefix == null) {
+            return null;
+        }
+        int end = prefix.behind();
+        while (end < lineFeed && (text[end] != '\r' || findPrefix(text, end + 1, lineFeed) == null)) {
+            end++;
+        }
+        return end - from > NdjsonTranscoder.MAX_LINE_BYTES ? null : new Line(prefix, end);
+    }
+
+    private @Nullable Prefix findPrefix(byte[] text, int from, int end) {
         int space = from + MIN_TIME_BYTES;
-        if (space >= end || text[from + 4] != '-' || end - from > NdjsonTranscoder.MAX_LINE_BYTES) {
+        if (space >= end || text[from + 4] != '-') {
             return null;
         }
         while (space < end && space - from < MAX_TIME_BYTES && text[space] != ' ') {
@@ -96,12 +116,13 @@ final class CriLines {
         }
         boolean isTag = (text[tag] == 'P' || text[tag] == 'F') && (behind == tag + 1 || text[tag + 1] == ':');
         return isTag && LogTimes.ofText(time) != LogTimes.NONE
-                ? new Prefix(time, stream, text[tag] == 'P', Math.min(behind + 1, end))
+                ? new Prefix(time, stream, text[tag] == 'P', behind)
                 : null;
     }
 
-    /// Reads the line that ends at `end`. Its row is appended when its last piece has come.
-    void read(Prefix prefix, byte[] text, int end, ByteSink out) throws MalformedRequestException {
+    /// Reads a line. Its row is appended when its last piece has come.
+    void read(Line found, byte[] text, ByteSink out) throws MalformedRequestException {
+        Prefix prefix = found.prefix();
         Stream stream = streams.get(prefix.stream());
         ByteSink object = stream.object;
         if (object.length() == 0) {
@@ -109,7 +130,8 @@ final class CriLines {
             escaped(prefix.time().getBytes(ISO_8859_1), 0, prefix.time().length(), object);
             put("\",\"stream\":\"" + stream.name + "\",\"message\":\"", object);
         }
-        escaped(text, prefix.content(), end > prefix.content() && text[end - 1] == '\r' ? end - 1 : end, object);
+        int end = text[found.end() - 1] == '\r' ? found.end() - 1 : found.end();
+        escaped(text, Math.min(prefix.behind() + 1, end), end, object);
         if (!prefix.isPartial() || object.length() >= MAX_JOINED_BYTES) {
             append(object, prefix.isPartial() ? PARTIAL_END : FULL_END, out);
         }

@@ -16,6 +16,7 @@ final class LineSecrets {
     private final JsonText json;
     private RowRules rules = RowRules.NONE;
     private Secrets secrets = new Secrets(rules);
+    private boolean isSuspended;
 
     /// @param json the text with the line
     LineSecrets(JsonText json) {
@@ -29,11 +30,16 @@ final class LineSecrets {
         }
     }
 
+    /// Sets whether the rules are ignored. A line that is read without them must not be written.
+    void suspend(boolean suspended) {
+        isSuspended = suspended;
+    }
+
     /// The verdict on the key that `key` has from `from` to its end.
     ///
     /// @param owner the verdict on the object that has the key; null for the line itself
     Verdict of(@Nullable Verdict owner, ByteSink key, int from) {
-        if (secrets.isEmpty()) {
+        if (secrets.isEmpty() || isSuspended) {
             return Secrets.KEPT;
         }
         String name = new String(key.array(), from, key.length() - from, UTF_8);

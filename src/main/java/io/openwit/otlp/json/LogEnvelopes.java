@@ -41,6 +41,9 @@ final class LogEnvelopes {
 
     private int events;
 
+    /// Whether the first event has no other mark than [LogNames#COMMON_MARK].
+    private boolean mayBeOfApplication;
+
     /// @param scratch holds values temporarily
     LogEnvelopes(JsonText json, LineSecrets secrets, LogLine line, LogRequest request, ByteSink scratch) {
         this.json = json;
@@ -76,6 +79,11 @@ final class LogEnvelopes {
                 return NONE;
             }
             int behind = json.position();
+            if (mayBeOfApplication && shared.length() > "{}".length()) {
+                return NONE;
+            }
+            // A message that the rules drop or hash also shows that the object is a line.
+            secrets.suspend(true);
             readShared();
             json.open(text, behind, 0);
             return line.hasMessageOrLevel() ? NONE : behind;
@@ -83,6 +91,8 @@ final class LogEnvelopes {
             throw e;
         } catch (MalformedRequestException _) {
             return NONE; // the caller reads the object as a line, and reports the flaw
+        } finally {
+            secrets.suspend(false);
         }
     }
 
@@ -119,17 +129,21 @@ final class LogEnvelopes {
         if (!json.take('[') || !json.take('{') || json.next() != '"') {
             return false;
         }
+        mayBeOfApplication = false;
         do {
             json.string(scratch);
             String name = LogNames.plain("", scratch.array(), 0, scratch.length());
             scratch.clear();
             if (marks.contains(name)) {
-                return true;
+                mayBeOfApplication = name.equals(LogNames.COMMON_MARK);
+                if (!mayBeOfApplication) {
+                    return true;
+                }
             }
             json.expect(':');
             values.skip(scratch);
         } while (json.take(','));
-        return false;
+        return mayBeOfApplication;
     }
 
     private void countEvents(int array) throws MalformedRequestException {

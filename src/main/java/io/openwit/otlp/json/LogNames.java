@@ -54,6 +54,10 @@ final class LogNames {
     /// Fluent Bit's `Merge_Log_Key` in the usual configurations: the members of the logger's line.
     static final String MERGED = "logprocessed";
 
+    /// The records of applications also have this mark of an event. It counts only if the array is the only member of
+    /// its object, as in the envelopes of Azure.
+    static final String COMMON_MARK = "time";
+
     /// Names of arrays with events, and members by which the first event is told from the data of an application.
     private static final Map<String, Set<String>> EVENTS = Map.of(
             "logevents", Set.of("timestamp", "message"), // subscriptions of CloudWatch Logs

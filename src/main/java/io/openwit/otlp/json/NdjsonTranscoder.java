@@ -11,7 +11,7 @@ import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.ReadResult;
 import io.openwit.otlp.RejectReason;
 import io.openwit.otlp.RowRules;
-import io.openwit.otlp.json.CriLines.Prefix;
+import io.openwit.otlp.json.CriLines.Line;
 
 /// Converts newline-delimited JSON, one object for each line, to an OTLP request of log records. It serves loggers, log
 /// shippers and `curl`, and Kafka topics that applications write to. Reused; not thread-safe.
@@ -104,16 +104,18 @@ public final class NdjsonTranscoder {
         end = offset + length;
         try {
             int plain = TextStart.open(text, offset, end);
-            for (at = plain; at < end; at = lineEnd + 1) {
-                lineEnd = endOfLine(at);
-                Prefix prefix = criLines.findPrefix(text, at, lineEnd);
-                if (prefix != null) {
+            at = plain;
+            lineEnd = endOfLine(at);
+            while (at < end) {
+                Line found = criLines.findLine(text, at, lineEnd);
+                if (found != null) {
                     if (plain < at) {
                         plainLines(plain, at, out);
                     }
-                    criLines.read(prefix, text, lineEnd, out);
-                    plain = lineEnd + 1;
+                    criLines.read(found, text, out);
+                    plain = found.end() + 1;
                 }
+                moveTo(found == null ? lineEnd + 1 : plain);
             }
             criLines.finish(out);
             plainLines(plain, end, out);
@@ -187,12 +189,12 @@ public final class NdjsonTranscoder {
 
     /// As [#object], for the line of a container runtime.
     private String criLine(ByteSink out) throws MalformedRequestException {
-        Prefix prefix = criLines.findPrefix(text, at, lineEnd);
-        if (prefix == null) {
+        Line found = criLines.findLine(text, at, lineEnd);
+        if (found == null) {
             return NO_OBJECT;
         }
-        criLines.read(prefix, text, lineEnd, out);
-        at = lineEnd;
+        criLines.read(found, text, out);
+        at = found.end();
         return "";
     }
 

@@ -62,6 +62,17 @@ class WrappedLinesTest {
         assertThat(rows(isPlain, "2026-03-01T10:00:07Z stderr F next")).singleElement().asString().contains("|next|");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCarriageReturnEndsALineOnlyBeforeTheNextOne(boolean isPlain) throws Exception {
+        String lines = "@ stdout F {'msg':'one'}\r@ stdout P 10%\r20%\r@ stdout F \r30%\r@ stderr F\r@ stdout F last\r";
+
+        assertThat(rows(isPlain, lines.replace("@", "2026-03-01T10:00:01Z")))
+                .extracting(row -> row.split("\\|", -1)[2])
+                .containsExactly("one", "10%\r20%\r30%", "", "last");
+        assertThat(records(isPlain, "2026-03-01T10:00:01Z stdout F x\r".repeat(70_000))).hasSize(70_000);
+    }
+
     @Test
     void joinedPiecesHaveALimitAndLoseNothing() throws Exception {
         String piece = "2026-03-01T10:00:01Z stdout P " + "x".repeat(16 << 10) + "\n";
@@ -95,6 +106,9 @@ class WrappedLinesTest {
             {'entries':[{'logName':'l','severity':'INFO','textPayload':'m'}],'next':'n'}   ; -|9|m|next=n logName=l
             {'kind':'EventList','items':[{'auditID':'1','stageTimestamp':1772359206}]}     ; 2026-03-01T10:00:06Z|0||kind=EventList auditID=1
             {'msg':'saved','records':[{'time':1772359201},{'time':1772359202}]}            ; -|0|saved|records=
+            {'note':'saved','records':[{'time':1772359201},{'time':1772359202}]}           ; -|0||note=saved records=
+            {'records':[{'time':1772359201},{'time':1772359202}],'ts':1772359203}          ; 2026-03-01T10:00:03Z|0||records=
+            {'hub':'h','records':[{'time':1772359201,'resourceId':'r'}]}                   ; 2026-03-01T10:00:01Z|0||hub=h resourceId=r
             {'items':[{'time':1772359201},{'time':1772359202}]}                            ; -|0||items=
             {'records':[{'time':1772359201},7]}                                            ; -|0||records=
             {'logEvents':[]}                                                               ; -|0||logEvents=
