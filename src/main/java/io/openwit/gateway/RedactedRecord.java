@@ -3,25 +3,37 @@ package io.openwit.gateway;
 import io.openwit.columnar.Bytes;
 import io.openwit.model.Signal;
 import io.openwit.otlp.ByteSink;
+import io.openwit.otlp.DamagedProtobuf;
 import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.NothingUnderstood;
 import io.openwit.otlp.ReaderLimits;
 import io.openwit.otlp.RejectedRows;
 import io.openwit.otlp.RowRules;
+import io.openwit.otlp.Secrets;
 import io.openwit.otlp.json.JsonTranscoder;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.zip.GZIPInputStream;
 
 /// The value of a refused Kafka record without the secrets of the operator's rules.
 ///
 /// A record is often refused because its topic is configured for another format or signal, so only its content tells
 /// what it is.
 ///
-/// @param value empty if it would have more than [#MAX_BYTES]
+/// @param value empty if it exceeds [#MAX_BYTES] or [#MAX_CONTENT_BYTES]
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RedactedRecord(Encoding encoding, byte[] value) {
     /// Longest redacted value. Hashes can be longer than the values that they replace.
     static final int MAX_BYTES = 16 << 20;
+
+    /// A compressed value with more content is not kept, because it cannot be searched within bounded memory.
+    private static final int MAX_CONTENT_BYTES = 4 << 20;
+
+    private static final int PIECE_BYTES = 8 << 10;
 
     /// Removes the secrets from a value.
     ///
@@ -30,6 +42,30 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
         if (!rules.normalisation().hasSecrets()) {
             return Optional.empty();
         }
+        byte[] content = uncompressed(value);
+        return content.length > MAX_CONTENT_BYTES
+                ? Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]))
+                : ofContent(content, rules, limits);
+    }
+
+    /// The content of a value in gzip, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
+    /// Any other value is its own content.
+    private static byte[] uncompressed(byte[] value) {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(value))) {
+            byte[] piece = new byte[PIECE_BYTES];
+            int read = in.read(piece);
+            while (read >= 0 && content.size() <= MAX_CONTENT_BYTES) {
+                content.write(piece, 0, read);
+                read = in.read(piece);
+            }
+            return content.toByteArray();
+        } catch (IOException _) {
+            return content.size() == 0 ? value : content.toByteArray();
+        }
+    }
+
+    private static Optional<RedactedRecord> ofContent(byte[] value, RowRules rules, ReaderLimits limits) {
         // A schema does not count, because tenant and signal may be unknown or wrong.
         RowRules secrets = new RowRules(Optional.empty(), false, rules.normalisation());
         RejectedRows copies = new RejectedRows(limits);
@@ -40,7 +76,7 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
             return request.map(copy -> new RedactedRecord(Encoding.PROTOBUF_REDACTED, copy));
         }
         copies.rules(secrets.forLines(), false);
-        byte[] lines = copies.text(value, MAX_BYTES);
+        byte[] lines = copies.text(DamagedProtobuf.withoutSecrets(value, new Secrets(secrets)), MAX_BYTES);
         return Arrays.equals(lines, value)
                 ? Optional.empty()
                 : Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, lines));

@@ -140,7 +140,7 @@ final class AttributeStore {
         byte target = its.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
         Secrets secrets = row.rules.secrets();
-        Verdict owner = secrets.reachesIntoValues() && hasJson(letters, contents, at, count)
+        Verdict owner = secrets.reachesIntoValues() && mayHaveKeys(letters, contents, at, count)
                 ? secrets.inside(its.texts()[its.at(place)])
                 : null;
         if (!isUsual
@@ -181,9 +181,9 @@ final class AttributeStore {
         }
     }
 
-    private boolean hasJson(byte[] letters, long[] contents, int at, int count) {
+    private boolean mayHaveKeys(byte[] letters, long[] contents, int at, int count) {
         for (int i = at; i < at + count; i++) {
-            if (letters[i] == 's' && row.isJson(contents[i])) {
+            if (letters[i] == 's' && row.mayHaveKeys(contents[i])) {
                 return true;
             }
         }

@@ -414,7 +414,7 @@ final class LogReader implements RowReader {
     /// Whether one of the bodies, which are all strings, must be searched for secrets.
     private boolean mayHaveSecrets(int count) {
         for (int i = 0; i < count && row.rules.secrets().reachesIntoValues(); i++) {
-            if (row.isJson(body[i])) {
+            if (row.mayHaveKeys(body[i])) {
                 return true;
             }
         }

@@ -1,5 +1,6 @@
 package io.openwit.otlp;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.columnar.Bytes;
@@ -7,13 +8,14 @@ import io.openwit.otlp.Secrets.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Copies a text with JSON without its dropped members, and with hashes for its hashed values. All other bytes stay as
-/// they are. An instance makes one copy.
+/// Searches a text for members of JSON, leaves out the dropped ones, and replaces hashed values by their hash. All
+/// other bytes stay as they are. An instance makes one search, and a string with JSON in it gets a search of its own.
 ///
-/// Design note: this class follows only quotes, colons and brackets, and checks no syntax. A parser would give up on a
-/// line that was cut off or has a flaw, and such a line has the same secrets.
+/// Design note: this class follows only quotes, colons and brackets, and checks no syntax. A parser would give up on
+/// JSON that was cut off, has a flaw or stands among other text, and such JSON has the same secrets.
 final class RedactedJson {
     /// Keys in deeper values are matched without the keys between.
     private static final int MAX_DEPTH = 256;
@@ -22,15 +24,28 @@ final class RedactedJson {
     private static final int MAX_WRAPPINGS = 8;
 
     private static final Verdict DROPPED = new Verdict(true, false, List.of());
+    private static final byte[] NOTHING = {};
 
-    private final Secrets secrets;
+    /// Begins a colour code.
+    private static final byte ESCAPE = 0x1B;
 
-    /// Null if the secrets are only counted.
-    private final @Nullable HashedValues hashes;
+    /// What follows the backslash of an escaped quote.
+    private static final List<byte[]> ESCAPED_QUOTES =
+            List.of("\"".getBytes(US_ASCII), "u0022".getBytes(US_ASCII), "x22".getBytes(US_ASCII));
 
+    /// Members of OTLP/JSON between a value and the keys in it. They are no part of a path.
+    private static final Set<String> OTLP_VALUES = Set.of("kvlistValue", "arrayValue", "values", "stringValue");
+
+    /// What is the same for a text and the texts within it.
+    ///
+    /// @param hashes null if the secrets are only counted
+    /// @param isRefused see [#ofRefused]
+    private record Search(Secrets secrets, @Nullable HashedValues hashes, boolean isRefused) {}
+
+    private final Search search;
     private final byte[] text;
     private final int end;
-    private final int maxBytes;
+    private final TextEdits edits;
     private final int wrappings;
 
     /// The owners of the open objects and arrays, the innermost one last.
@@ -39,45 +54,28 @@ final class RedactedJson {
     private int depth;
     private int objects;
 
-    /// Bytes of the values that were dropped or hashed.
-    private long secretBytes;
+    /// If the member before was a `key` in OTLP/JSON: the verdict on that key.
+    private @Nullable Verdict ofOtlpKey;
 
-    private boolean mayBeOtlp;
+    /// No further change may begin before this position.
+    private int edited;
 
-    /// Whether the member before was the `key` of a secret in OTLP/JSON.
-    private boolean followsSecretKey;
-
-    /// Null as long as nothing has been changed.
-    private @Nullable Bytes out;
-
-    /// The text before this position is dealt with.
-    private int copied;
-
-    private RedactedJson(
-            Secrets secrets,
-            @Nullable HashedValues hashes,
-            byte[] text,
-            int from,
-            int end,
-            int maxBytes,
-            int wrappings) {
-        this.secrets = secrets;
-        this.hashes = hashes;
+    private RedactedJson(Search search, byte[] text, int from, int end, TextEdits edits, int wrappings) {
+        this.search = search;
         this.text = text;
         this.end = end;
-        this.maxBytes = maxBytes;
+        this.edits = edits;
         this.wrappings = wrappings;
-        copied = from;
+        edited = from;
     }
 
-    /// Whether a text begins like an object or an array, or ends like an object.
-    static boolean isJson(byte[] text, int from, int end) {
-        int at = behindSpace(text, from, end);
-        int last = end - 1;
-        while (last > at && isSpace(text[last])) {
-            last--;
+    /// Whether a text has a colon behind a quote or a backslash. No other text has a key.
+    static boolean mayHaveKeys(byte[] text, int from, int end) {
+        int at = from;
+        while (at < end && text[at] != '"' && text[at] != '\\') {
+            at++;
         }
-        return at < end && (text[at] == '{' || text[at] == '[' || text[last] == '}');
+        return has(':', text, at, end);
     }
 
     /// Returns the text without its secrets; null if it has none.
@@ -86,48 +84,74 @@ final class RedactedJson {
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
     static @Nullable Bytes of(
             Secrets secrets, HashedValues hashes, Verdict owner, byte[] text, int from, int end, int maxBytes) {
-        return new RedactedJson(secrets, hashes, text, from, end, maxBytes, 0).copy(owner);
+        return copy(new Search(secrets, hashes, false), owner, text, from, end, maxBytes);
     }
 
-    /// As [#of], for input that was refused. It may also be a request in OTLP/JSON, where `key` and `value` are members
-    /// side by side. The `value` of a secret is left out.
+    /// As [#of], for input that was refused. Keys count at any depth, because it is unknown which would have become
+    /// attributes. The input may also be a request in OTLP/JSON, where `key` and `value` are members side by side. The
+    /// `value` of a secret is left out.
     static @Nullable Bytes ofRefused(
             Secrets secrets, HashedValues hashes, byte[] text, int from, int end, int maxBytes) {
-        RedactedJson search = new RedactedJson(secrets, hashes, text, from, end, maxBytes, 0);
-        search.mayBeOtlp = true;
-        return search.copy(Secrets.KEPT);
+        return copy(new Search(secrets, hashes, true), Secrets.KEPT, text, from, end, maxBytes);
     }
 
     /// Returns how many bytes of a text are dropped or hashed.
     static long countSecrets(Secrets secrets, Verdict owner, byte[] text, int from, int end) {
-        RedactedJson search = new RedactedJson(secrets, null, text, from, end, ByteSink.MAX_BYTES, 0);
-        search.copy(owner);
-        return search.secretBytes;
+        Bytes rest = copy(new Search(secrets, null, false), owner, text, from, end, ByteSink.MAX_BYTES);
+        return rest == null ? 0 : end - from - rest.size();
     }
 
-    private @Nullable Bytes copy(Verdict outermost) {
+    private static @Nullable Bytes copy(Search search, Verdict owner, byte[] text, int from, int end, int maxBytes) {
+        EditedText copy = new EditedText(text, from, end, maxBytes);
+        new RedactedJson(search, text, from, end, copy, 0).run(owner);
+        return copy.finish();
+    }
+
+    private void run(Verdict outermost) {
         owners.add(outermost);
         Verdict owner = outermost;
-        int at = copied;
-        while (at < end && (out == null || out.size() <= maxBytes)) {
-            if (text[at] != '"') {
-                owner = follow(text[at++], owner);
-                continue;
+        int at = edited;
+        while (at < end && !edits.isFull()) {
+            if (text[at] == '\\') {
+                at = behindEscapes(at, owner);
+            } else if (text[at] != '"') {
+                owner = follow(text[at], owner);
+                at = Math.max(behindSpace(at), at + 1);
+            } else {
+                int close = closingQuote(at + 1);
+                int next = behindSpace(Math.min(close + 1, end));
+                if (next < end && text[next] == ':') {
+                    int value = behindSpace(next + 1);
+                    owner = judge(new String(content(at + 1, close), UTF_8), value);
+                    at = member(at, close, value, owner);
+                } else {
+                    wrapped(at + 1, close, owner);
+                    // After a stray quote, or in a text that begins inside a string, the quotes are reversed. Then the
+                    // closing quote opens a string.
+                    boolean isValue = next == end || text[next] == ',' || text[next] == '}' || text[next] == ']';
+                    at = isValue ? next : close;
+                }
             }
-            int behind = behindString(at);
-            int colon = behindSpace(text, behind, end);
-            if (colon == end || text[colon] != ':') {
-                wrapped(at, behind, owner);
-                // A text that begins inside a string has its quotes reversed. Then this quote opens a string.
-                boolean isValue = colon == end || text[colon] == ',' || text[colon] == '}' || text[colon] == ']';
-                at = isValue ? behind : Math.max(behind - 1, copied);
-                continue;
-            }
-            int value = behindSpace(text, colon + 1, end);
-            owner = judge(new String(content(at, behind), UTF_8), value);
-            at = owner.isDropped() ? drop(at, value) : owner.isHashed() ? hash(value) : value;
         }
-        return out == null ? null : keepUntil(end);
+    }
+
+    /// Follows backslashes outside of strings. If they escape a quote, they are in a string whose opening quote is
+    /// missing, and that string is searched.
+    ///
+    /// @return the position behind what has been searched
+    private int behindEscapes(int from, Verdict owner) {
+        int at = from;
+        while (at < end && text[at] == '\\') {
+            at++;
+        }
+        for (byte[] quote : ESCAPED_QUOTES) {
+            if (Arrays.equals(quote, 0, quote.length, text, at, Math.min(at + quote.length, end))) {
+                int close = closingQuote(from);
+                wrapped(from, close, owner);
+                return close;
+            }
+        }
+        return at;
     }
 
     /// Follows a byte outside of strings.
@@ -150,38 +174,50 @@ final class RedactedJson {
 
     /// @param value where the value of the key begins
     private Verdict judge(String key, int value) {
-        boolean isSecretValue = followsSecretKey && key.equals("value");
-        followsSecretKey = mayBeOtlp
-                && key.equals("key")
-                && value < end
-                && text[value] == '"'
-                && secrets.of(new String(content(value, behindString(value)), UTF_8)).isSecret();
-        if (isSecretValue) {
-            return DROPPED;
+        Secrets secrets = search.secrets;
+        Verdict owner = owners.getLast();
+        if (!search.isRefused) {
+            return objects <= 1 ? secrets.atAnyDepth(owner, key) : secrets.ofMember(owner, key);
         }
-        return objects <= 1 && !secrets.isNested() ? secrets.of(key) : secrets.ofMember(owners.getLast(), key);
+        Verdict before = ofOtlpKey;
+        ofOtlpKey = key.equals("key") && value < end && text[value] == '"'
+                ? secrets.atAnyDepth(owner, new String(content(value + 1, closingQuote(value + 1)), UTF_8))
+                : null;
+        Verdict verdict = secrets.atAnyDepth(owner, key);
+        if (verdict.isSecret()) {
+            return verdict;
+        }
+        if (before != null && key.equals("value")) {
+            return before.isSecret() ? DROPPED : before;
+        }
+        return OTLP_VALUES.contains(key) ? owner : verdict;
+    }
+
+    /// @param key with `close`: the positions of the key's quotes
+    /// @return where the search continues
+    private int member(int key, int close, int value, Verdict verdict) {
+        if (verdict.isDropped()) {
+            return drop(key, value);
+        }
+        // An error message may quote JSON before a colon.
+        wrapped(key + 1, close, owners.getLast());
+        return verdict.isHashed() ? hash(value) : value;
     }
 
     /// Leaves out a member, and one of the commas around it.
     ///
     /// @return the position behind what was left out
     private int drop(int key, int value) {
-        Bytes to = keepUntil(key);
-        copied = behindValue(value);
-        secretBytes += copied - key;
-        int next = behindSpace(text, copied, end);
-        if (next < end && text[next] == ',') {
-            copied = behindSpace(text, next + 1, end);
-            return copied;
+        int before = key;
+        while (before > edited && isSpace(text[before - 1])) {
+            before--;
         }
-        int last = to.size();
-        while (last > 0 && isSpace(to.array()[last - 1])) {
-            last--;
+        int behind = behindValue(value);
+        if (before > edited && text[before - 1] == ',') {
+            return replace(before - 1, behind, NOTHING);
         }
-        if (last > 0 && to.array()[last - 1] == ',' && to.size() <= maxBytes) {
-            to.truncate(last - 1);
-        }
-        return copied;
+        int next = behindSpace(behind);
+        return replace(key, next < end && text[next] == ',' ? behindSpace(next + 1) : behind, NOTHING);
     }
 
     /// Replaces a value by its hash. A value that is not a string is hashed as it is written; null stays.
@@ -190,87 +226,44 @@ final class RedactedJson {
     private int hash(int value) {
         int behind = behindValue(value);
         boolean isString = value < end && text[value] == '"';
-        byte[] content = isString ? content(value, behind) : Arrays.copyOfRange(text, value, behind);
-        secretBytes += behind - value;
-        boolean isUnset = !isString && (content.length == 0 || new String(content, UTF_8).equals("null"));
-        if (hashes != null && !isUnset) {
-            replace(value, behind, hashes.ofText(content), HashedValues.LENGTH);
+        byte[] content =
+                isString ? content(value + 1, closingQuote(value + 1)) : Arrays.copyOfRange(text, value, behind);
+        if (!isString && (content.length == 0 || new String(content, UTF_8).equals("null"))) {
+            return behind;
         }
-        return behind;
+        if (search.hashes == null) {
+            return replace(value, behind, NOTHING);
+        }
+        String hash = new String(search.hashes.ofText(content), 0, HashedValues.LENGTH, US_ASCII);
+        return replace(value, behind, ('"' + hash + '"').getBytes(US_ASCII));
     }
 
-    /// Searches a string that has JSON itself.
-    private void wrapped(int from, int behind, Verdict owner) {
-        // The keys of JSON in a string have escaped quotes.
-        if (!hasEscape(from, behind) || wrappings == MAX_WRAPPINGS) {
-            return;
-        }
-        byte[] inner = content(from, behind);
-        RedactedJson search = new RedactedJson(secrets, hashes, inner, 0, inner.length, maxBytes, wrappings + 1);
-        Bytes redacted = isJson(inner, 0, inner.length) ? search.copy(owner) : null;
-        secretBytes += search.secretBytes;
-        if (redacted != null) {
-            replace(from, behind, redacted.array(), redacted.size());
-        }
-    }
-
-    private void replace(int from, int behind, byte[] content, int length) {
-        AnyValues.escaped(content, 0, length, keepUntil(from));
-        copied = behind;
-    }
-
-    private Bytes keepUntil(int position) {
-        Bytes to = out == null ? new Bytes(256) : out;
-        out = to;
-        to.put(text, copied, Math.clamp(maxBytes + 1L - to.size(), 0, position - copied));
-        copied = position;
+    private int replace(int from, int to, byte[] replacement) {
+        edits.replace(from, to, replacement);
+        edited = to;
         return to;
     }
 
-    /// The content of the string from `from` to `behind`. A string with a flaw counts as it is written.
-    private byte[] content(int from, int behind) {
-        int last = behind - from > 1 && text[behind - 1] == '"' ? behind - 1 : behind;
-        if (hasEscape(from, last)) {
-            JsonText json = JsonText.ofLogLines();
-            ByteSink content = new ByteSink(Math.min(behind - from + ByteSink.SLACK_BYTES, ByteSink.MAX_BYTES));
-            json.open(text, from, behind - from);
-            try {
-                json.string(content);
-                return Arrays.copyOf(content.array(), content.length());
-            } catch (MalformedRequestException _) {
-                return withoutEscapedQuotes(from + 1, last);
-            }
+    /// Searches the content of a string. The keys of JSON in it have escaped quotes.
+    private void wrapped(int from, int close, Verdict owner) {
+        if (wrappings < MAX_WRAPPINGS && has('\\', text, from, close) && has(':', text, from, close)) {
+            EscapedText inner = new EscapedText(text, from, close, edits);
+            new RedactedJson(search, inner.array(), 0, inner.length(), inner, wrappings + 1).run(owner);
+            edited = inner.behindChanges();
         }
-        return Arrays.copyOfRange(text, from + 1, last);
     }
 
-    private boolean hasEscape(int from, int to) {
-        for (int at = from; at < to; at++) {
-            if (text[at] == '\\') {
-                return true;
-            }
-        }
-        return false;
+    private byte[] content(int from, int close) {
+        return new EscapedText(text, from, close, edits).copy();
     }
 
-    /// Uncovers the keys of JSON in a string that cannot be decoded, such as one that was cut off.
-    private byte[] withoutEscapedQuotes(int from, int last) {
-        byte[] content = new byte[last - from];
-        int length = 0;
+    /// The position of the next quote that is not escaped, or the end of the text.
+    private int closingQuote(int from) {
         int at = from;
-        while (at < last) {
-            at += text[at] == '\\' && at + 1 < last && (text[at + 1] == '"' || text[at + 1] == '\\') ? 1 : 0;
-            content[length++] = text[at++];
-        }
-        return Arrays.copyOf(content, length);
-    }
-
-    private int behindString(int from) {
-        int at = from + 1;
         while (at < end && text[at] != '"') {
             at += text[at] == '\\' ? 2 : 1;
         }
-        return Math.min(at + 1, end);
+        return Math.min(at, end);
     }
 
     /// The position behind a value, or the end of the text if the value is not closed.
@@ -280,24 +273,45 @@ final class RedactedJson {
         while (at < end) {
             byte token = text[at];
             boolean closes = token == '}' || token == ']';
-            if (open == 0 && (closes || token == ',' || isSpace(token))) {
+            int behindSpace = behindSpace(at);
+            if (open == 0 && (closes || token == ',' || behindSpace > at)) {
                 break;
             }
             open += token == '{' || token == '[' ? 1 : closes ? -1 : 0;
-            at = token == '"' ? behindString(at) : at + 1;
+            at = token == '"' ? Math.min(closingQuote(at + 1) + 1, end) : Math.max(behindSpace, at + 1);
         }
         return at;
     }
 
-    private static int behindSpace(byte[] text, int from, int end) {
+    /// Skips white space and the colour codes of terminals, such as `ESC[1;32m`.
+    private int behindSpace(int from) {
         int at = from;
-        while (at < end && isSpace(text[at])) {
-            at++;
+        while (at < end) {
+            if (isSpace(text[at])) {
+                at++;
+            } else if (text[at] == ESCAPE && at + 1 < end && text[at + 1] == '[') {
+                at += 2;
+                while (at < end && (text[at] == ';' || (text[at] >= '0' && text[at] <= '9'))) {
+                    at++;
+                }
+                at += at < end && Character.isLetter(text[at]) ? 1 : 0;
+            } else {
+                break;
+            }
         }
         return at;
     }
 
     private static boolean isSpace(byte token) {
         return token == ' ' || token == '\n' || token == '\r' || token == '\t';
+    }
+
+    private static boolean has(char wanted, byte[] text, int from, int end) {
+        for (int at = from; at < end; at++) {
+            if (text[at] == wanted) {
+                return true;
+            }
+        }
+        return false;
     }
 }

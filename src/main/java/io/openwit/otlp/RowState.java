@@ -287,9 +287,9 @@ final class RowState {
         return letter == 's' ? cutText(wire.bytes(), Slice.at(content), limit) : limit;
     }
 
-    /// Whether a string of the request begins or ends like JSON.
-    boolean isJson(long text) {
-        return RedactedJson.isJson(wire.bytes(), Slice.at(text), Slice.end(text));
+    /// Whether a string of the request may have members of JSON.
+    boolean mayHaveKeys(long text) {
+        return RedactedJson.mayHaveKeys(wire.bytes(), Slice.at(text), Slice.end(text));
     }
 
     /// Returns a string of the request without the secrets of the JSON in it; null if it has none.
@@ -297,7 +297,7 @@ final class RowState {
     /// @param owner as from [Secrets#inside]
     /// @param maxBytes a longer result is incomplete
     @Nullable Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
-        return owner == null || !isJson(text)
+        return owner == null || !mayHaveKeys(text)
                 ? null
                 : RedactedJson.of(
                         rules.secrets(), hashedValues, owner, wire.bytes(), Slice.at(text), Slice.end(text), maxBytes);

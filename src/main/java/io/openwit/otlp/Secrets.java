@@ -106,7 +106,12 @@ public final class Secrets {
 
     /// The verdict on a key inside a nested value.
     public Verdict ofMember(Verdict owner, String key) {
-        return !isNested() ? KEPT : owner.paths().isEmpty() ? of(key) : judge(owner, key);
+        return !isNested() ? KEPT : atAnyDepth(owner, key);
+    }
+
+    /// As [#ofMember], but the key itself counts whatever `nested` says.
+    Verdict atAnyDepth(Verdict owner, String key) {
+        return owner.paths().isEmpty() ? of(key) : judge(owner, key);
     }
 
     /// The owner for the search inside the value of an attribute.

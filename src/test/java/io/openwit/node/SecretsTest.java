@@ -16,7 +16,10 @@ import io.openwit.model.Batch;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.ByteSink;
+import io.openwit.otlp.json.JsonTranscoder;
 import io.openwit.source.DoorFixture;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -27,6 +30,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +89,12 @@ class SecretsTest {
             user.pin       | nested=true               | {'Records':[{'eventVersion':'1','user':{'pin':'tulip'}}]}
             Records.pin    | nested=true               | {'Records':[{'eventVersion':'1','pin':'tulip'}]}
             records        | nested=false              | {'records':[{'resourceId':'tulip'}]}
+            pin            | nested=true               | {'msg':'INFO req {\\'pin\\':\\'tulip\\'} took 3ms'}
+            a.pin          | nested=true               | {'msg':'m','b':['got {\\'a\\':{\\'pin\\':\\'tulip\\'}}.']}
+            msg.pin        | nested=true               | {'msg':'got {\\'pin\\':\\'tulip\\'}.'}
+            pin            | nested=true               | {'msg':'m','a':'\\'{\\\\\\'pin\\\\\\':\\\\\\'tulip\\\\\\'}\\''}
+            pin            | nested=true               | {'log':'NOW stdout P {\\'pin\\':\\'tulip\\',\\'a\\':\\'b'}
+            pin            | nested=true               | NOW stdout F text','pin':'tulip','a':'b
             body           | nested=false              | {'body':'tulip'}
             error          | nested=false              | {'error':{'message':'tulip'}}
             message        | nested=true               | {'fields':{'message':'tulip'}}
@@ -140,6 +150,13 @@ class SecretsTest {
         rules("hash=service.name");
 
         assertThat(store(Encoding.NDJSON, "{'service.name':'tulip'}").getFirst().get("service_name")).isEqualTo(hash(SECRET));
+    }
+
+    @Test
+    void aLineWhoseMessageIsHashedIsNoEnvelope() throws Exception {
+        rules("hash=msg");
+
+        assertThat(store(Encoding.NDJSON, "{'msg':'m','records':[{'resourceId':'a'},{'resourceId':'b'}]}")).hasSize(1);
     }
 
     @Test
@@ -224,6 +241,52 @@ class SecretsTest {
     }
 
     @Test
+    void inputThatIsRefusedIsSearchedAtAnyDepth() throws Exception {
+        rules("drop=pin");
+
+        store(Encoding.NDJSON, "{'logEvents':[{'message':'m','pin':'tulip'},");
+
+        assertThat(new String(letters.getFirst().value(), UTF_8)).isEqualTo(json("{'logEvents':[{'message':'m'},\n"));
+    }
+
+    @Test
+    void aRefusedRecordThatIsCutOffOrCompressedLosesItsSecrets() throws Exception {
+        rules("drop=head.pin hash=mail nested=true");
+        String otlp = json("{'resourceLogs':[{'scopeLogs':[{'logRecords':[{'severityText':'kept','attributes':["
+                + "{'key':'head','value':{'kvlistValue':{'values':[{'key':'pin','value':{'stringValue':'tulip'}}]}}},"
+                + "{'key':'pin','value':{'stringValue':'rose'}},"
+                + "{'key':'mail','value':{'stringValue':'" + SECRET.repeat(40) + "'}}]}]}]}]}");
+        ByteSink sink = new ByteSink(1 << 20);
+        new JsonTranscoder().toProtobuf(Signal.LOGS, otlp.getBytes(UTF_8), 0, otlp.length(), sink);
+        byte[] protobuf = Arrays.copyOf(sink.array(), sink.length());
+
+        for (byte[] whole : List.of(protobuf, otlp.getBytes(UTF_8))) {
+            byte[] cut = Arrays.copyOf(whole, whole.length - 20);
+            byte[] zipped = gzip(whole);
+            for (byte[] value : List.of(cut, zipped, gzip(cut), Arrays.copyOf(zipped, zipped.length - 9))) {
+                assertThat(new String(door.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
+                        .contains("kept", "rose")
+                        .doesNotContain(SECRET);
+            }
+        }
+        assertThat(door.gateway.redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
+        assertThat(door.gateway.redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+    }
+
+    @Test
+    void linesThatDifferOnlyInADroppedMemberAreDifferentEvents() throws Exception {
+        rules("drop=msg,pin nested=true");
+
+        for (String member : List.of("'msg':'a'", "'msg':'b'", "'a':'x {\\'pin\\':1} y'", "'a':'x {\\'pin\\':2} y'")) {
+            String lines = "{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + "," + member + "}";
+            store(Encoding.NDJSON, lines);
+            store(Encoding.NDJSON, lines);
+        }
+
+        assertThat(door.parts()).isEqualTo(4);
+    }
+
+    @Test
     void aRequestIsRecognisedAfterNestedRulesHaveChanged() throws Exception {
         // Two exact times identify the request.
         byte[] line = json("{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + ",'log':'{\\'level\\':30,\\'pin\\':1}',"
@@ -292,6 +355,14 @@ class SecretsTest {
             rows.addAll(OpenedRows.of(signal, batch.rows()));
         }
         return rows;
+    }
+
+    private static byte[] gzip(byte[] bytes) throws Exception {
+        ByteArrayOutputStream zipped = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(zipped)) {
+            out.write(bytes);
+        }
+        return zipped.toByteArray();
     }
 
     private static String json(String text) {
