@@ -1,10 +1,13 @@
 package io.openwit.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.gateway.RuleBook;
 import io.openwit.gateway.TenantRules;
 import io.openwit.model.Clocks;
+import io.openwit.node.CutOffFile.Content;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Telemetry;
@@ -27,12 +30,12 @@ final class ReloadedRules {
     /// The configuration with which the node was started.
     private final Config started;
 
-    /// Whether the content that is in force sets any key.
-    private boolean hadKeys;
+    /// The content whose rules are in force. Its text is empty until the file has been read here.
+    private Content inForce;
 
     private ReloadedRules(Config started) {
         this.started = started;
-        hadKeys = started.fileHasKeys();
+        inForce = new Content("", started);
     }
 
     /// Starts to watch the configuration file. A pipe such as `/dev/stdin` can be read only once, so it is not watched.
@@ -66,14 +69,10 @@ final class ReloadedRules {
         } catch (ConfigException e) {
             throw new MistakenFileException(e.mistakes());
         }
-        if (hadKeys && !changed.fileHasKeys()) {
-            // A program that writes the file has probably failed. Without rules the node would store secrets.
-            throw new MistakenFileException(started.file().orElseThrow()
-                    + ": the file has no keys; to remove all rules, write `normalisation.drop: []`");
-        }
-        hadKeys = changed.fileHasKeys();
-        SortedSet<String> others = started.differences(changed);
-        others.removeIf(name -> RuleSections.KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name)));
+        Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
+        checkComplete(content);
+        inForce = content;
+        SortedSet<String> others = RuleSections.otherChanges(started, changed);
         if (!others.isEmpty()) {
             LOG.log(Level.WARNING, "changed keys take effect after a restart: {0}", String.join(", ", others));
         }
@@ -82,5 +81,19 @@ final class ReloadedRules {
             RuleSections.warnings(changed).forEach(LOG::warning);
         }
         return before.filter(book::hasRulesOf).orElse(book);
+    }
+
+    /// Refuses what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
+    private void checkComplete(Content changed) throws MistakenFileException {
+        Path file = started.file().orElseThrow();
+        if (inForce.config().fileHasKeys() && !changed.config().fileHasKeys()) {
+            throw new MistakenFileException(
+                    file + ": the file has no keys; to remove all rules, write `normalisation.drop: []`");
+        }
+        Optional<String> sign = CutOffFile.sign(inForce, changed);
+        if (sign.isPresent()) {
+            throw new MistakenFileException(file + ": the file seems to be cut off: " + sign.get()
+                    + "; if it is complete, end it with the line `" + CutOffFile.END + "`");
+        }
     }
 }

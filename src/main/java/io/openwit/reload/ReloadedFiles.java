@@ -117,7 +117,12 @@ public final class ReloadedFiles<T> implements Stepper {
                 changing = stamps;
                 return false;
             }
-            current = loader.load(contents(files), Optional.of(current));
+            List<byte[]> contents = contents(files);
+            if (!stamps(files).equals(stamps)) {
+                // A writer has begun since the stamps were taken, so the contents may be incomplete.
+                return false;
+            }
+            current = loader.load(contents, Optional.of(current));
             read = stamps;
             mistake = "";
             telemetry.alarms().clear(name, names());

@@ -118,6 +118,62 @@ class ReloadedRulesTest {
     }
 
     @Test
+    void aFileThatIsCutOffAtAnyByteLetsNoSecretThrough() throws Exception {
+        String whole = """
+                archive.enabled: false
+                normalisation:
+                  drop:
+                    - a
+                    - password # of the shop
+                  nested: true
+                admin.port: 1
+                """;
+        change(whole);
+        RowRules before = current();
+
+        for (int length = 0; length < whole.length(); length++) {
+            change(whole.substring(0, length));
+
+            assertThat(current()).as(whole.substring(0, length)).isSameAs(before);
+            change(whole);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"normalisation.drop:\n", "admin.port: 2\nnormalisation: # rules\n\n", "admin.port: 1"})
+    void aFileThatSeemsCutOffRaisesAnAlarmUntilItHasTheEndOfADocument(String cut) throws Exception {
+        change(cut);
+
+        assertThat(current().normalisation().drop()).containsExactly("a");
+        assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file seems to be cut off");
+
+        change(cut + "\n...\n");
+
+        assertThat(current().normalisation().drop()).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileWithTheEndOfADocumentHasToKeepIt() throws Exception {
+        change("normalisation.drop:\n- a\n- b\n...\n");
+
+        change("normalisation.drop:\n- a\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin.port: 1\n", "admin.port: 1\nnormalisation.drop:\n- a\n", "normalisation.drop: [a]"})
+    void anOperatorCanDeleteTheLastRules(String edited) throws Exception {
+        change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
+
+        change(edited);
+
+        assertThat(current().normalisation().drop()).doesNotContain("b");
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
     void aFileThatIsGoneLeavesTheOldRulesInForceAndRaisesAnAlarm() throws Exception {
         RowRules before = current();
 
