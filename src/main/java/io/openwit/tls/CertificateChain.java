@@ -85,8 +85,7 @@ record CertificateChain(List<X509Certificate> certificates) {
     /// side has its own copy.
     Optional<String> ending(Instant now) {
         return certificates.stream()
-                .filter(certificate -> isOwn(certificate)
-                        || !certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
+                .filter(certificate -> isOwn(certificate) || !isRoot(certificate))
                 .filter(certificate -> !now.isBefore(end(certificate).minus(notice(certificate))))
                 .min(Comparator.comparing(CertificateChain::end))
                 .map(certificate -> ending(certificate, now));
@@ -129,6 +128,10 @@ record CertificateChain(List<X509Certificate> certificates) {
         } catch (CertificateParsingException e) {
             return Optional.of("the certificate's extended key usage is damaged (" + e.getMessage() + ")" + advice);
         }
+    }
+
+    static boolean isRoot(X509Certificate certificate) {
+        return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 
     private boolean isOwn(X509Certificate certificate) {

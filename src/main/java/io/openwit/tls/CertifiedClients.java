@@ -64,10 +64,34 @@ final class CertifiedClients {
     @SuppressWarnings("JavaUtilDate") // the JDK's certificates take no Instant
     Optional<String> refusal(List<X509Certificate> chain) {
         Date now = Date.from(Instant.ofEpochSecond(0, clocks.wallNanos()));
+        List<X509Certificate> all = authorities.get();
+        Optional<String> refusal = refusal(chain, all, now);
+        // The JDK ignores the dates of the CAs that it is told to trust.
+        List<X509Certificate> ended = all.stream()
+                .filter(authority -> !CertificateChain.isRoot(authority) && now.after(authority.getNotAfter()))
+                .toList();
+        if (refusal.isPresent() || ended.isEmpty()) {
+            return refusal;
+        }
+        List<X509Certificate> valid = all.stream().filter(authority -> !ended.contains(authority)).toList();
+        if (!valid.isEmpty() && refusal(chain, valid, now).isEmpty()) {
+            return Optional.empty();
+        }
+        X509Certificate needed = ended.stream()
+                .filter(authority -> refusal(chain, List.of(authority), now).isEmpty())
+                .findFirst()
+                .orElse(ended.getFirst());
+        return Optional.of("the certificate of the client's CA, " + needed.getSubjectX500Principal().getName()
+                + ", has ended at " + needed.getNotAfter().toInstant());
+    }
+
+    /// @param trusted at least one CA
+    private static Optional<String> refusal(List<X509Certificate> chain, List<X509Certificate> trusted, Date now) {
         try {
             X509Certificate own = chain.getFirst();
             own.checkValidity(now);
-            check(now).checkClientTrusted(chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
+            check(trusted, now)
+                    .checkClientTrusted(chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
             return Optional.empty();
         } catch (CertificateException e) {
             return Optional.of(TlsFailure.wordsOfDoor(e).orElseThrow());
@@ -75,10 +99,9 @@ final class CertifiedClients {
     }
 
     /// The check that the JDK makes in a handshake, for a given moment.
-    private X509TrustManager check(Date now) {
-        Set<TrustAnchor> anchors = authorities.get().stream()
-                .map(authority -> new TrustAnchor(authority, null))
-                .collect(Collectors.toSet());
+    private static X509TrustManager check(List<X509Certificate> trusted, Date now) {
+        Set<TrustAnchor> anchors =
+                trusted.stream().map(authority -> new TrustAnchor(authority, null)).collect(Collectors.toSet());
         try {
             PKIXBuilderParameters parameters = new PKIXBuilderParameters(anchors, null);
             parameters.setDate(now);

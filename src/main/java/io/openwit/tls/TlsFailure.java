@@ -15,6 +15,9 @@ public final class TlsFailure {
     /// What the JDK says when the other side has ended the handshake.
     private static final String ALERT = "Received fatal alert: ";
 
+    /// The same for TLS 1.3, if the alert is not encrypted. OpenSSL sends it so when it refuses a certificate.
+    private static final String PLAIN_ALERT = "Unexpected plaintext alert received";
+
     /// What the JDK says if no trusted CA has the name of the issuer, or if one with that name has another key.
     private static final List<String> UNTRUSTED = List.of(
             "unable to find valid certification path", "does not chain with any of the trust anchors",
@@ -65,7 +68,7 @@ public final class TlsFailure {
             if (message.contains("Empty client certificate chain")) {
                 return Optional.of("the client shows no certificate");
             }
-            if (message.contains(ALERT)) {
+            if (message.contains(ALERT) || message.contains(PLAIN_ALERT)) {
                 return Optional.of(
                         "the client does not accept the certificate or the TLS of this door (" + message + ")");
             }

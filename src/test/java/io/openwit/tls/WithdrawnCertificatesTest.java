@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A gRPC server and a Jetty server, and clients whose certificates become invalid after their first handshake.
 class WithdrawnCertificatesTest {
@@ -176,6 +177,26 @@ class WithdrawnCertificatesTest {
 
             open.awaitEnd();
         }
+    }
+
+    /// The JDK trusts each certificate in the file of CAs without a look at its dates.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anIntermediateAuthorityEndsAlsoIfItIsInTheFile(boolean withItsRoot) throws Exception {
+        X509Bundle intermediate = kept.sign(Authority.ca("team").notAfter(Instant.now().plus(LIFE)));
+        Files.writeString(
+                authorities, intermediate.getCertificatePEM() + (withItsRoot ? Files.readString(kept.file()) : ""));
+        readFiles();
+        ClientTls client =
+                ClientTls.of(kept.write("acme", Authority.leaf("acme").buildIssuedBy(intermediate)).trusting(kept));
+        Way way = new Way("grpc", "TLSv1.3", "h2");
+        assertThat(isServed(client, way)).isTrue();
+
+        pass(LIFE.plusMinutes(1));
+
+        assertThat(isServed(client, way)).isFalse();
+        assertThat(telemetry.audit().take())
+                .anyMatch(line -> line.contains("handshake_refused") && line.contains("CA, CN=team, has ended"));
     }
 
     @Test
