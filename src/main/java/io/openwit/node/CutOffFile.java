@@ -30,6 +30,14 @@ final class CutOffFile {
                     .reduce("", (_, later) -> later);
         }
 
+        /// How many keys other than rules are set, even if they are set to their defaults.
+        private long otherKeys() {
+            return config.settings().stream()
+                    .filter(setting -> !setting.origin().equals(Config.DEFAULT))
+                    .filter(setting -> !RuleSections.KEYS_OF_RULES.contains(setting.key()))
+                    .count();
+        }
+
         private Set<String> secrets() {
             Set<String> secrets = new HashSet<>(config.get(DROP));
             secrets.addAll(config.get(HASH));
@@ -67,8 +75,7 @@ final class CutOffFile {
                 && inForce.text.lines().anyMatch(line -> line.startsWith(unfinished))) {
             return Optional.of("it ends within a line");
         }
-        if (inForce.text.startsWith(changed.text)
-                && !RuleSections.otherChanges(inForce.config, changed.config).isEmpty()) {
+        if (inForce.text.startsWith(changed.text) && changed.otherKeys() < inForce.otherKeys()) {
             return Optional.of("it has lost its end with other keys");
         }
         return Optional.empty();

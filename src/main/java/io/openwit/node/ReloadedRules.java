@@ -72,7 +72,8 @@ final class ReloadedRules {
         Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
         checkComplete(content);
         inForce = content;
-        SortedSet<String> others = RuleSections.otherChanges(started, changed);
+        SortedSet<String> others = started.differences(changed);
+        others.removeIf(name -> RuleSections.KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name)));
         if (!others.isEmpty()) {
             LOG.log(Level.WARNING, "changed keys take effect after a restart: {0}", String.join(", ", others));
         }

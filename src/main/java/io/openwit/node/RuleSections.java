@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
 
 /// Makes the gateway's rules for rows from the configuration.
 final class RuleSections {
@@ -30,13 +29,6 @@ final class RuleSections {
             Set.of(SCHEMAS, TYPE_CONFLICTS, DROP, HASH, NESTED, RENAME, SEMANTIC_CONVENTIONS, KEYS);
 
     private RuleSections() {}
-
-    /// The names of the keys that differ and need a restart.
-    static SortedSet<String> otherChanges(Config before, Config after) {
-        SortedSet<String> others = before.differences(after);
-        others.removeIf(name -> KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name)));
-        return others;
-    }
 
     static RuleBook book(Config config) {
         List<String> drop = new ArrayList<>(config.get(DROP));

@@ -126,7 +126,7 @@ class ReloadedRulesTest {
                     - a
                     - password # of the shop
                   nested: true
-                admin.port: 1
+                admin.port: 9600 # the default
                 """;
         change(whole);
         RowRules before = current();
