@@ -1,4 +1,4 @@
--- The functions that OpenWit adds to the engine. Users call `number`; SqlComparisons inserts calls of the others.
+-- The functions that OpenWit adds to the engine. SqlComparisons inserts calls of those named `openwit_…`.
 -- A macro mentions its parameter once, and passes it to a lambda if it needs the value twice. Otherwise the engine
 -- would copy the argument, and its work would double with each level of nested calls.
 -- In `having`, the engine prefers an alias of the query to a lambda's parameter, so parameters begin with `openwit_`.
@@ -26,15 +26,28 @@ create macro openwit_exact(x) as invoke(
     lambda openwit_pair: case when not isnan(struct_extract(openwit_pair, 'near')) then openwit_pair end,
     openwit_exact_or_nan(x));
 
--- The bytes of the id in a text. A text that is no id becomes a value that differs from all ids.
+-- The bytes of the id in a text, padded as SqlLiterals pads a literal. Any other text becomes its own bytes.
 create macro openwit_id(x, digits) as invoke(
-    lambda openwit_text: case
-        when regexp_full_match(openwit_text, '[0-9a-f]{1,' || digits || '}') then unhex(lpad(openwit_text, digits, '0'))
-        when openwit_text is not null then ''::blob end,
-    regexp_replace(lower(trim(x::varchar)), '^(?:0x|(\w{8})-(\w{4})-(\w{4})-(\w{4})-)', '\1\2\3\4'));
+    lambda openwit_text: coalesce(
+        invoke(
+            lambda openwit_digits: case when regexp_full_match(openwit_digits, '[0-9a-f]+') then unhex(case
+                when digits = 0 or length(openwit_digits) > 32 then openwit_digits
+                else lpad(openwit_digits, case when length(openwit_digits) > digits then 32 else digits end, '0')
+                end) end,
+            regexp_replace(lower(trim(openwit_text)), '^(?:0x|(\w{8})-(\w{4})-(\w{4})-(\w{4})-)', '\1\2\3\4')),
+        try_cast(openwit_text as blob),
+        encode(openwit_text)),
+    x::varchar);
 
 create macro openwit_hex(x) as lower(hex(x));
 
 -- The engine reads an offset only if it follows the time without a blank. A name after the offset adds nothing.
 create macro openwit_time_text(x) as
     regexp_replace(x::varchar, '(:\d\d(?:\.\d+)?) *(?:UTC|GMT)?([+-]\d\d(?::?\d\d)?|Z)(?: [A-Z]+)?$', '\1\2');
+
+-- These macros hide the engine's counters, which would show a tenant how many queries the others run. Each query has
+-- its own connection and transaction, so its start in microseconds can stand for all four.
+create macro txid_current() as epoch_us(now())::ubigint;
+create macro current_transaction_id() as txid_current();
+create macro current_query_id() as txid_current();
+create macro current_connection_id() as txid_current();

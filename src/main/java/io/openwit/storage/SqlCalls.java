@@ -3,6 +3,7 @@ package io.openwit.storage;
 import static io.openwit.storage.SqlEdits.literal;
 
 import io.openwit.storage.SqlTree.Node;
+import io.openwit.storage.SqlType.AnyId;
 import io.openwit.storage.SqlType.IdBytes;
 import io.openwit.storage.SqlType.ListOf;
 import io.openwit.storage.SqlType.Local;
@@ -24,9 +25,10 @@ import java.util.Set;
 /// - `x at time zone 'Europe/Berlin'` converts from UTC to local time if `x` comes from a row or from `now()`, and from
 ///   local time to UTC if `x` is a literal or already local.
 final class SqlCalls {
-    /// Functions that return a text and take bytes. All others that return a text get the hex digits of an id.
-    private static final Set<String> TAKE_BYTES =
-            Set.of("hex", "to_hex", "base64", "to_base64", "decode", "md5", "sha1", "sha256", "typeof");
+    /// Functions that get the bytes of an id. Other functions for texts get its hex digits.
+    private static final Set<String> TAKE_BYTES = Set.of(
+            "hex", "to_hex", "base64", "to_base64", "decode", "md5", "md5_number", "sha1", "sha256", "hash",
+            "octet_length", "typeof");
 
     /// Functions whose last arguments are times. The engine cannot choose among their forms if it gets only texts.
     private static final Set<String> TAKE_TIMES = Set.of(
@@ -44,11 +46,14 @@ final class SqlCalls {
 
     /// @param name in lower case
     SqlType rewrite(Node call, String name, List<Node> arguments) throws QueryFailedException {
+        if (TAKE_BYTES.contains(name)) {
+            arguments.forEach(comparisons::idToBytes);
+        }
         Optional<SqlType> passed = arguments.isEmpty() ? Optional.empty() : passOn(call, name, arguments);
         if (passed.isPresent()) {
             return passed.get();
         }
-        Optional<SqlType> ofTexts = withTexts(name, arguments);
+        Optional<SqlType> ofTexts = withTexts(call, name, arguments);
         return ofTexts.isPresent() ? ofTexts.get() : withTimes(call, name, arguments);
     }
 
@@ -61,7 +66,20 @@ final class SqlCalls {
                     case "any_value", "arbitrary", "first", "last", "first_value", "last_value", "nth_value", "mode",
                             "median", "fill", "list_sort", "array_sort", "list_reverse_sort", "array_reverse_sort",
                             "list_reverse", "list_distinct", "array_distinct", "list_filter", "array_filter", "filter",
-                            "list_slice", "array_slice", "list_concat", "list_append", "map_concat" -> first;
+                            "list_concat", "list_cat", "array_concat", "array_cat", "list_append", "array_append",
+                            "array_push_back", "array_push_front", "array_pop_back", "array_pop_front", "array_reverse",
+                            "list_select", "array_select", "list_where", "array_where", "list_intersect",
+                            "array_intersect", "map_concat" -> first;
+                    case "list_prepend", "array_prepend" -> last;
+                    case "flatten" -> first.item();
+                    case "map" -> first.item() == Plain.TEXT ? new MapOf(last.item()) : Plain.UNKNOWN;
+                    case "json_keys" -> new ListOf(Plain.TEXT);
+                    case "list_has_any", "list_has_all", "array_has_any", "array_has_all", "&&", "@>", "<@" -> {
+                        comparisons.compareLists(arguments.getFirst(), arguments.getLast());
+                        yield Plain.UNKNOWN;
+                    }
+                    case "list_slice", "array_slice" -> comparisons.slice(arguments.getFirst());
+                    case "unhex", "from_hex", "from_base64", "encode" -> Plain.BYTES;
                     case "min", "max" -> arguments.size() > 1 ? new ListOf(first) : first;
                     case "arg_max", "arg_min", "argmax", "argmin", "max_by", "min_by", "arg_max_null", "arg_min_null",
                             "arg_max_nulls_last", "arg_min_nulls_last" ->
@@ -91,7 +109,8 @@ final class SqlCalls {
                     case "list_transform", "array_transform", "list_apply", "array_apply", "apply" -> new ListOf(last);
                     case "unnest" -> first instanceof Row ? first : first.item();
                     case "list_extract", "list_element", "array_extract", "list_first", "list_last", "list_min",
-                            "list_max", "list_median", "list_any_value", "map_extract_value" -> first.item();
+                            "list_max", "list_median", "list_mode", "list_any_value", "map_extract_value" ->
+                        first.item();
                     case "map_values", "map_extract", "element_at" -> new ListOf(first.item());
                     case "map_keys" -> new ListOf(first instanceof MapOf ? Plain.TEXT : Plain.UNKNOWN);
                     case "map_entries" -> new ListOf(first instanceof MapOf(SqlType value)
@@ -124,12 +143,13 @@ final class SqlCalls {
     }
 
     /// For the functions that work on texts; empty for others.
-    private Optional<SqlType> withTexts(String name, List<Node> arguments) {
+    private Optional<SqlType> withTexts(Node call, String name, List<Node> arguments) {
         if (name.equals("||") && arguments.size() == 2) {
             SqlType left = comparisons.typeOf(arguments.getFirst());
             SqlType right = comparisons.typeOf(arguments.getLast());
-            if (left instanceof IdBytes(int one) && right instanceof IdBytes(int other)) {
-                return Optional.of(new IdBytes(one + other));
+            if (isBinary(left) && isBinary(right)) {
+                arguments.forEach(comparisons::idToBytes);
+                return Optional.of(left.or(right) instanceof AnyId ? new IdBytes(AnyId.ANY_LENGTH) : Plain.BYTES);
             }
             if (left instanceof ListOf || right instanceof ListOf || left.or(right) == Plain.UNKNOWN) {
                 return Optional.of(left.or(right));
@@ -137,7 +157,7 @@ final class SqlCalls {
         }
         Optional<SqlType> type = Optional.ofNullable(
                 switch (name) {
-                    case "||" -> Plain.TEXT;
+                    case "||", "list_string_agg" -> Plain.TEXT;
                     case "split", "str_split", "string_split", "string_to_array", "str_split_regex",
                             "string_split_regex", "regexp_split_to_array", "regexp_extract_all" ->
                         new ListOf(Plain.TEXT);
@@ -147,16 +167,24 @@ final class SqlCalls {
                                 : Plain.TEXT;
                     case "~~", "!~~", "~~*", "!~~*", "~~~", "^@", "like_escape", "not_like_escape", "ilike_escape",
                             "not_ilike_escape", "starts_with", "ends_with", "prefix", "suffix", "regexp_matches",
-                            "regexp_full_match", "to_json", "json_object", "json_array" -> Plain.UNKNOWN;
-                    case "instr", "strpos", "position" -> Plain.NUMBER;
+                            "regexp_full_match", "to_json", "json_object", "json_array", "json_group_array",
+                            "json_group_object" -> Plain.UNKNOWN;
+                    case "instr", "strpos", "position", "len", "length", "strlen", "char_length" -> Plain.NUMBER;
                     default -> SqlFunctions.returnsText(name) ? Plain.TEXT : null;
                 });
         if (type.isPresent() && !TAKE_BYTES.contains(name)) {
             arguments.forEach(comparisons::idToText);
+            // With `distinct`, the engine demands that an aggregate is ordered by its arguments.
+            call.node("order_bys").nodes("orders").forEach(order -> comparisons.idToText(order.node("expression")));
         }
         return type;
     }
 
+    private static boolean isBinary(SqlType type) {
+        return type instanceof AnyId || type == Plain.BYTES;
+    }
+
+    /// For all functions that [#passOn] and [#withTexts] do not know.
     private SqlType withTimes(Node call, String name, List<Node> arguments) throws QueryFailedException {
         if (name.equals("strptime") || name.equals("try_strptime")) {
             // The last argument is a format or a list of formats.
@@ -211,6 +239,9 @@ final class SqlCalls {
         return common;
     }
 
+    /// The type of a calculation with numbers, times or intervals.
+    ///
+    /// @param time the common type of the arguments that are times; unknown if there are none
     private SqlType calculated(String name, List<Node> arguments, SqlType time) {
         List<SqlType> types = arguments.stream().map(comparisons::typeOf).toList();
         if (types.stream().allMatch(type -> type == Plain.NUMBER)) {
@@ -226,7 +257,7 @@ final class SqlCalls {
         String zone = literal(arguments.getFirst());
         Optional<ZoneOffset> offset = SqlLiterals.offset(zone);
         if (offset.isPresent()) {
-            // The only form of an offset whose minutes the engine reads.
+            // The engine reads the minutes of an offset only in the form `GMT+05:30`.
             String name = offset.get().equals(ZoneOffset.UTC) ? "UTC" : "GMT" + offset.get().getId();
             edits.replace(arguments.getFirst(), old -> SqlEdits.text(name));
         }

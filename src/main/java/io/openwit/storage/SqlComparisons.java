@@ -7,7 +7,9 @@ import static io.openwit.storage.SqlEdits.literal;
 import static io.openwit.storage.SqlEdits.text;
 
 import io.openwit.storage.SqlTree.Node;
+import io.openwit.storage.SqlType.AnyId;
 import io.openwit.storage.SqlType.IdBytes;
+import io.openwit.storage.SqlType.IdText;
 import io.openwit.storage.SqlType.ListOf;
 import io.openwit.storage.SqlType.Local;
 import io.openwit.storage.SqlType.Plain;
@@ -34,8 +36,16 @@ final class SqlComparisons {
     /// The parameter of inserted lambdas. In `having`, an alias of the query with the same name would hide it.
     private static final String ELEMENT = "openwit_element";
 
+    static final String MIXED_COLUMNS = "`columns` may select columns of different types here, so a comparison can"
+            + " ignore the offset of a time or miss an id; list columns of one type, as in columns(['a', 'b'])";
+
     private final SqlEdits edits;
     private final IdentityHashMap<Node, SqlType> types = new IdentityHashMap<>();
+
+    /// Number of `try` and `try_cast` around the current expression. There, a bad literal does not fail the statement.
+    private int tryDepth;
+
+    private Optional<String> warning = Optional.empty();
 
     SqlComparisons(SqlEdits edits) {
         this.edits = edits;
@@ -55,12 +65,31 @@ final class SqlComparisons {
         return expressions.stream().map(this::typeOf).reduce(Plain.UNKNOWN, SqlType::or);
     }
 
+    void enterTry() {
+        tryDepth++;
+    }
+
+    void leaveTry() {
+        tryDepth--;
+    }
+
+    /// Notes a comparison that cannot be rewritten, and whose result can therefore be wrong.
+    void warn(String text) {
+        warning = warning.or(() -> Optional.of(text));
+    }
+
+    /// The first text that [#warn] got.
+    Optional<String> warning() {
+        return warning;
+    }
+
     /// Makes the operands of a comparison comparable.
     ///
     /// @param comparison its type in the syntax tree, such as `COMPARE_EQUAL`
     void compare(String comparison, List<Node> operands) throws QueryFailedException {
         int width = SqlEdits.arguments(operands.getFirst()).size();
-        if (operands.stream().allMatch(row -> SqlEdits.isCall(row, "row") && SqlEdits.arguments(row).size() == width)) {
+        String tuple = SqlEdits.isCall(operands.getFirst(), "list_value") ? "list_value" : "row";
+        if (operands.stream().allMatch(row -> SqlEdits.isCall(row, tuple) && SqlEdits.arguments(row).size() == width)) {
             for (int i = 0; i < width; i++) {
                 int column = i;
                 compare(comparison, operands.stream().map(row -> SqlEdits.arguments(row).get(column)).toList());
@@ -68,10 +97,12 @@ final class SqlComparisons {
             return;
         }
         SqlType type = commonType(operands);
-        if (type instanceof IdBytes(int digits)) {
-            for (Node operand : texts(operands)) {
-                toId(operand, digits);
-            }
+        boolean hasMixed = operands.stream().anyMatch(operand -> typeOf(operand) == Plain.MIXED);
+        if (hasMixed && type != Plain.NUMBER && type != Plain.MIXED) {
+            warn(MIXED_COLUMNS);
+        }
+        if (type instanceof AnyId id) {
+            toIds(operands, id.digits());
         } else if (type.isTime()) {
             toTimes(operands, type);
         } else if (comparesNumbers(operands)) {
@@ -90,11 +121,12 @@ final class SqlComparisons {
 
     private boolean comparesNumbers(List<Node> operands) {
         return commonType(operands) == Plain.NUMBER
-                && operands.stream().anyMatch(operand -> isTextOrJson(operand) && !SqlEdits.isText(operand));
+                && operands.stream().anyMatch(operand -> mayBeText(operand) && !SqlEdits.isText(operand));
     }
 
-    private boolean isTextOrJson(Node operand) {
-        return typeOf(operand) == Plain.TEXT || typeOf(operand) == Plain.JSON;
+    private boolean mayBeText(Node operand) {
+        SqlType type = typeOf(operand);
+        return type == Plain.TEXT || type == Plain.JSON || type == Plain.MIXED;
     }
 
     /// As [#compare], for `in`. In `x in (500, 'timeout')`, the number is compared with the number in `x`, and the text
@@ -137,7 +169,19 @@ final class SqlComparisons {
         }
     }
 
-    /// @param element an expression of the name [#ELEMENT]; the list stays as it is if it is only that name
+    /// As [#compare], for the elements of two lists.
+    void compareLists(Node left, Node right) throws QueryFailedException {
+        if (typeOf(left) instanceof ListOf(SqlType one) && typeOf(right) instanceof ListOf(SqlType other)) {
+            List<Node> elements = List.of(typed(SqlEdits.column(ELEMENT), one), typed(SqlEdits.column(ELEMENT), other));
+            compare("COMPARE_EQUAL", elements);
+            transform(left, elements.getFirst());
+            transform(right, elements.getLast());
+        }
+    }
+
+    /// Applies an expression to each element of a list.
+    ///
+    /// @param element the expression, in which [#ELEMENT] is the element; if it is only that name, nothing changes
     private void transform(Node list, Node element) {
         if (!element.containsKey("column_names")) {
             Node lambda = Node.of(
@@ -174,13 +218,16 @@ final class SqlComparisons {
             compare(comparison, List.of(values.get(i), typed(columns.get(i), result.at(i))));
         }
         if (!columns.stream().allMatch(column -> column.containsKey("column_names"))) {
-            node.node("subquery").put("node", SqlEdits.select(columns, SqlEdits.table(query, names)));
+            edits.put(node.node("subquery"), "node", SqlEdits.select(columns, SqlEdits.table(query, names)));
         }
     }
 
     /// As [#compare], for `nullif(value, other)`, which must return its value unchanged.
     void compareInNullif(Node call, Node value, Node other) throws QueryFailedException {
-        if (typeOf(value) != Plain.TEXT && !comparesNumbers(List.of(value, other))) {
+        boolean convertsValue = typeOf(value) == Plain.TEXT
+                || typeOf(value) instanceof IdText
+                || comparesNumbers(List.of(value, other));
+        if (!convertsValue) {
             compare("COMPARE_NOTEQUAL", List.of(value, other));
         } else if (typeOf(value).or(typeOf(other)) != Plain.TEXT) {
             Node unchanged = edits.copy(value);
@@ -197,25 +244,40 @@ final class SqlComparisons {
         SqlType type = commonType(values);
         if (type.isTime()) {
             toTimes(values, type);
-        } else if (type instanceof IdBytes && !texts(values).isEmpty()) {
-            values.forEach(this::idToText);
-            return Plain.TEXT;
+        }
+        return type instanceof AnyId id ? uniteIds(values, id.digits()) : type;
+    }
+
+    /// Ids stay bytes unless a text stands in for them, which results must show as it is.
+    private AnyId uniteIds(List<Node> values, int digits) {
+        boolean hasText = values.stream()
+                .anyMatch(value -> typeOf(value) instanceof IdText || (typeOf(value) == Plain.TEXT && !isBytes(value)));
+        if (!hasText || values.stream().anyMatch(value -> typeOf(value) == Plain.BYTES)) {
+            values.forEach(this::idToBytes);
+            return new IdBytes(digits);
+        }
+        IdText type = new IdText(digits);
+        for (Node value : values) {
+            idToText(value);
+            typed(value, type);
         }
         return type;
     }
 
+    /// Converts all operands, the numbers too, so that both sides have the same type.
+    ///
     /// @param ordered whether a text that is no number becomes null; otherwise it differs from all numbers
     private void toNumbers(List<Node> operands, boolean ordered) {
-        boolean doublesSuffice =
-                operands.stream().allMatch(operand -> isTextOrJson(operand) || isSmallNumber(operand));
+        boolean areDoublesExact =
+                operands.stream().allMatch(operand -> mayBeText(operand) || isSmallNumber(operand));
         for (Node operand : operands) {
             if (typeOf(operand) == Plain.JSON) {
                 edits.replace(operand, json -> call("json_extract_string", json, text("$")));
             }
-            if (!doublesSuffice) {
+            if (!areDoublesExact) {
                 edits.wrap(operand, ordered ? "openwit_exact" : "openwit_exact_or_nan");
             } else if (SqlEdits.isNumber(operand)) {
-                // The literal takes the same way as the text. By way of a decimal it could become another double.
+                // The engine parses the literal as it parses the text. As a decimal, it could round to another double.
                 edits.replace(operand, number -> cast(text(literal(number)), "DOUBLE", false));
             } else {
                 edits.wrap(operand, ordered ? "number" : "openwit_number_or_nan");
@@ -245,7 +307,7 @@ final class SqlComparisons {
     /// @param target the type of the times that the literal meets
     /// @return whether the node is such a text
     boolean applyZone(Node node, SqlType target) throws QueryFailedException {
-        Optional<Instant> time = SqlEdits.isText(node) ? SqlLiterals.instant(literal(node)) : Optional.empty();
+        Optional<Instant> time = SqlEdits.isText(node) ? readInstant(node) : Optional.empty();
         if (time.isEmpty()) {
             return false;
         }
@@ -262,6 +324,19 @@ final class SqlComparisons {
         return true;
     }
 
+    private Optional<Instant> readInstant(Node literal) throws QueryFailedException {
+        try {
+            return SqlLiterals.instant(literal(literal));
+        } catch (QueryFailedException e) {
+            if (tryDepth == 0) {
+                throw e;
+            }
+            // The engine would ignore a bad zone. It fails at this text, and `try` makes a null of the failure.
+            edits.replace(literal, old -> text("bad time " + literal(old)));
+            return Optional.empty();
+        }
+    }
+
     /// Replaces a text from a row by the time in it, as UTC.
     ///
     /// @param type a type with a zone, which decides on the precision
@@ -271,17 +346,43 @@ final class SqlComparisons {
         edits.toUtc(node);
     }
 
-    private void toId(Node operand, int digits) throws QueryFailedException {
-        if (!SqlEdits.isText(operand)) {
-            edits.replace(operand, value -> call("openwit_id", value, SqlEdits.constant("INTEGER", "" + digits)));
-            return;
+    private void toIds(List<Node> operands, int digits) throws QueryFailedException {
+        boolean allowsAnyLiteral =
+                tryDepth > 0 || operands.stream().anyMatch(operand -> typeOf(operand) instanceof IdText);
+        for (Node operand : operands) {
+            if (typeOf(operand) != Plain.TEXT || isBytes(operand)) {
+                idToBytes(operand);
+            } else if (SqlEdits.isText(operand) && !allowsAnyLiteral) {
+                String bytes = SqlLiterals.idBytes(literal(operand), digits);
+                edits.replace(operand, old -> cast(text(bytes), "BLOB", false));
+            } else {
+                readId(operand, digits);
+            }
         }
-        String text = literal(operand);
-        // The engine is right about its own notation for bytes, and about the empty text, which differs from all ids.
-        if (!text.contains("\\x") && !text.isEmpty()) {
-            String bytes = SqlLiterals.idBytes(text, digits);
-            edits.replace(operand, old -> cast(text(bytes), "BLOB", false));
+    }
+
+    /// Whether the node is a literal that the engine converts to the right bytes: its own notation, or the empty text.
+    private static boolean isBytes(Node node) {
+        return SqlEdits.isText(node) && (literal(node).isEmpty() || literal(node).contains("\\x"));
+    }
+
+    /// Replaces a text by the bytes of the id in it. Any other text becomes its own bytes.
+    void readId(Node text, int digits) {
+        edits.replace(text, value -> call("openwit_id", value, SqlEdits.constant("INTEGER", "" + digits)));
+    }
+
+    /// Replaces an [IdText] by bytes. Other expressions stay as they are.
+    void idToBytes(Node node) {
+        if (typeOf(node) instanceof IdText(int digits)) {
+            readId(node, digits);
+            typed(node, new IdBytes(digits));
         }
+    }
+
+    /// The type of `x[from:to]`. The slice of an id counts bytes.
+    SqlType slice(Node value) {
+        idToBytes(value);
+        return typeOf(value) instanceof AnyId ? new IdBytes(AnyId.ANY_LENGTH) : typeOf(value);
     }
 
     /// Replaces an id, or a list of ids, by hex digits as results show them. Other expressions stay as they are.

@@ -3,6 +3,7 @@ package io.openwit.storage;
 import static io.openwit.storage.QueryFailedException.Reason.INVALID;
 
 import io.openwit.storage.SqlTree.Node;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
@@ -14,6 +15,9 @@ final class SqlEdits {
 
     private static final String TEXT = "STRING";
 
+    /// A shallow copy of each changed node, made before its first change.
+    private final IdentityHashMap<Node, Node> originals = new IdentityHashMap<>();
+
     private int count;
     private long copiedChars;
 
@@ -24,6 +28,12 @@ final class SqlEdits {
 
     /// Replaces an expression by one that is made from it. The alias stays in its place.
     void replace(Node node, UnaryOperator<Node> change) {
+        if (isUnpack(node)) {
+            // `*columns(…)` stands for several arguments, and each of them is replaced.
+            replace(node.nodes("children").getFirst(), change);
+            return;
+        }
+        originals.putIfAbsent(node, new Node(node));
         String alias = node.text("alias");
         Node old = new Node(node);
         old.put("alias", "");
@@ -32,6 +42,18 @@ final class SqlEdits {
         node.putAll(changed);
         node.put("alias", alias);
         count++;
+    }
+
+    /// Replaces one member of a node.
+    void put(Node node, String name, Object value) {
+        originals.putIfAbsent(node, new Node(node));
+        node.put(name, value);
+        count++;
+    }
+
+    /// A copy of the expression as the user wrote it.
+    Node original(Node expression) {
+        return SqlTree.copy(expression, node -> originals.getOrDefault(node, node));
     }
 
     /// Makes an expression the argument of a function.
@@ -73,6 +95,11 @@ final class SqlEdits {
         return SqlTree.folded(node.text("function_name")).equals(function);
     }
 
+    /// Whether the node is the `*` of `*columns(…)`.
+    static boolean isUnpack(Node node) {
+        return node.text("type").equals("OPERATOR_UNPACK");
+    }
+
     static List<Node> arguments(Node call) {
         return call.nodes("arguments").stream().map(argument -> argument.node("expression")).toList();
     }
@@ -88,6 +115,14 @@ final class SqlEdits {
 
     static Node column(String name) {
         return Node.of("class", "COLUMN_REF", "type", "COLUMN_REF", "column_names", List.of(name));
+    }
+
+    /// `#1` for the position 0.
+    static Node columnAt(int position) {
+        return Node.of(
+                "class", "POSITIONAL_REFERENCE",
+                "type", "POSITIONAL_REFERENCE",
+                "index", new SqlTree.Digits("" + (position + 1)));
     }
 
     /// @param orNull whether the result is null if the value cannot be converted; otherwise the query fails

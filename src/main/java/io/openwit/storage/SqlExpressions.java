@@ -5,7 +5,7 @@ import static io.openwit.storage.SqlEdits.literal;
 import static io.openwit.storage.SqlTree.folded;
 
 import io.openwit.storage.SqlTree.Node;
-import io.openwit.storage.SqlType.IdBytes;
+import io.openwit.storage.SqlType.AnyId;
 import io.openwit.storage.SqlType.ListOf;
 import io.openwit.storage.SqlType.Member;
 import io.openwit.storage.SqlType.Plain;
@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,10 @@ final class SqlExpressions {
     private static final Pattern NUMBERS = Pattern.compile(
             "u?(tiny|small|big|huge)?int(eger|\\d+)?|long|short|signed"
                     + "|double|real|float\\d?|dec(imal)?|numeric|bignum");
+    private static final Pattern BYTES = Pattern.compile("blob|bytea|(var)?binary");
+
+    private static final Set<String> LIST_AGGREGATES =
+            Set.of("list_aggregate", "list_aggr", "array_aggregate", "array_aggr", "aggregate");
 
     /// Rewrites a subquery, and returns its columns.
     interface Subqueries {
@@ -55,7 +60,7 @@ final class SqlExpressions {
     void visit(@Nullable Object value, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
         switch (value) {
             case Node node when node.containsKey("class") -> expression(node, scope, stage);
-            case Node node when node.text("type").endsWith("_NODE") -> subqueries.rewrite(node, scope);
+            case Node node when SqlTree.isQuery(node) -> subqueries.rewrite(node, scope);
             case Node node -> visit(new ArrayList<>(node.values()), scope, stage);
             case List<?> list -> {
                 for (Object item : list) {
@@ -68,6 +73,10 @@ final class SqlExpressions {
 
     /// Rewrites one expression, and returns its type.
     SqlType expression(Node node, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
+        boolean isTry = node.text("type").equals("OPERATOR_TRY") || Boolean.TRUE.equals(node.get("try_cast"));
+        if (isTry) {
+            comparisons.enterTry();
+        }
         SqlType type =
                 switch (node.text("class")) {
                     case "COLUMN_REF" -> column(node, scope);
@@ -78,6 +87,9 @@ final class SqlExpressions {
                         yield fromParts(node, scope, stage);
                     }
                 };
+        if (isTry) {
+            comparisons.leaveTry();
+        }
         comparisons.typed(node, type);
         return type;
     }
@@ -102,30 +114,34 @@ final class SqlExpressions {
         boolean aggregates = node.text("class").equals("FUNCTION") && SqlFunctions.isAggregate(name);
         Stage stage = aggregates ? Stage.ROWS : outside;
         List<Node> arguments = arguments(node);
+        if (LIST_AGGREGATES.contains(name) && arguments.size() > 1) {
+            // `list_aggregate(x, 'max')` is `list_max(x)`.
+            name = "list_" + folded(literal(arguments.get(1)));
+        }
         for (Node argument : arguments) {
             if (argument.text("syntax_type").equals("LAMBDA_KEYWORD")) {
-                lambda(argument, comparisons.typeOf(arguments.getFirst()).item(), scope, stage);
+                lambda(argument, arguments.getFirst(), scope, stage);
             } else {
                 expression(argument, scope, stage);
             }
         }
         visit(new ArrayList<>(node.with("arguments", null).values()), scope, stage);
-        orders.noteCall(node, scope, stage);
+        orders.noteCall(node, name, scope, stage);
         return calls.rewrite(node, name, arguments);
     }
 
-    /// The lambda gets the type of its result.
+    /// Rewrites the body of a lambda, and records its type as that of the lambda.
     ///
-    /// @param element the type of the first parameter
-    private void lambda(Node lambda, SqlType element, SqlScope scope, Stage stage)
-            throws SQLException, QueryFailedException {
+    /// @param list the first argument of the call, whose elements the first parameter takes
+    private void lambda(Node lambda, Node list, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
+        SqlType element = comparisons.typeOf(list).item();
         Node left = lambda.node("lhs");
         List<Member> parameters = new ArrayList<>();
         for (Node parameter : left.containsKey("column_names") ? List.of(left) : arguments(left)) {
             String name = String.join(".", parameter.texts("column_names"));
             parameters.add(new Member(name, parameters.isEmpty() ? element : Plain.UNKNOWN));
         }
-        SqlScope inside = scope.open(new SqlScope.Lambda(new Row(parameters, true)));
+        SqlScope inside = scope.open(new SqlScope.Lambda(lambda, list, new Row(parameters, true)));
         comparisons.typed(lambda, expression(lambda.node("expr"), inside, stage));
     }
 
@@ -148,6 +164,10 @@ final class SqlExpressions {
             case "CONSTANT" ->
                 SqlEdits.isText(node) ? Plain.TEXT : SqlEdits.isNumber(node) ? Plain.NUMBER : Plain.UNKNOWN;
             case "POSITIONAL_REFERENCE" -> scope.columns("").at(TextOrders.position(node.digits("index")));
+            case "STAR" ->
+                SqlColumns.isColumnsCall(node)
+                        ? SqlColumns.sharedType(SqlColumns.ofStar(node, scope, comparisons::typeOf))
+                        : Plain.UNKNOWN;
             case "COLLATE" -> comparisons.typeOf(node.node("child"));
             // The parser takes the operator `->` for a lambda.
             case "LAMBDA" -> Plain.JSON;
@@ -184,11 +204,13 @@ final class SqlExpressions {
             case "ARRAY_CONSTRUCTOR" -> new ListOf(comparisons.unite(children));
             case "STRUCT_EXTRACT" -> first.member(literal(children.getLast()));
             case "ARRAY_EXTRACT" -> first instanceof Row ? first.member(literal(children.getLast())) : first.item();
-            case "ARRAY_SLICE", "OPERATOR_TRY" -> first instanceof IdBytes ? Plain.UNKNOWN : first;
+            case "ARRAY_SLICE" -> comparisons.slice(children.getFirst());
+            case "OPERATOR_TRY", "OPERATOR_UNPACK" -> first;
             default -> Plain.UNKNOWN;
         };
     }
 
+    /// Rewrites a cast, and returns its type. A text that is cast to a time keeps the effect of its zone.
     private SqlType cast(Node node) throws QueryFailedException {
         Node value = node.node("child");
         SqlType from = comparisons.typeOf(value);
@@ -229,6 +251,10 @@ final class SqlExpressions {
         if (TEXTS.matcher(type).matches()) {
             comparisons.idToText(value);
             return Plain.TEXT;
+        }
+        if (BYTES.matcher(type).matches()) {
+            comparisons.idToBytes(value);
+            return comparisons.typeOf(value) instanceof AnyId id ? id : Plain.BYTES;
         }
         if (type.equals("json")) {
             return Plain.JSON;

@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 
 /// The SQL functions and operators that a query may call, and what they return. All names are in lower case.
 ///
-/// The list excludes functions that access anything besides their arguments, such as the engine's counters of queries,
-/// which all tenants share. It excludes functions that read the engine's internal formats, such as aggregate states. It
-/// also excludes functions that can create a huge value from a small argument, or that take hours for two long strings.
+/// The list excludes functions that access anything besides their arguments, such as the engine's settings. It excludes
+/// functions that read the engine's internal formats, such as aggregate states. It also excludes functions that can
+/// create a huge value from a small argument, or that take hours for two long strings.
 /// Functions that a later version of the engine adds are refused until they are added to the list.
 final class SqlFunctions {
     /// The statements that add OpenWit's own functions to an engine.

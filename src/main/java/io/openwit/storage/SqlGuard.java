@@ -28,7 +28,7 @@ final class SqlGuard {
 
     /// Names that the engine would resolve to a file or to an internal table, if no common table expression of that
     /// name is visible.
-    private static final Pattern NO_EXPRESSION = Pattern.compile("(?s).*[/\\\\.*?:\\[].*|(duckdb|sqlite|pg|pragma)_.*");
+    private static final Pattern RESERVED_NAME = Pattern.compile("(?s).*[/\\\\.*?:\\[].*|(duckdb|sqlite|pg|pragma)_.*");
 
     private static final Set<String> NODES = Set.of(
             "SELECT_NODE",
@@ -52,7 +52,11 @@ final class SqlGuard {
 
     /// DuckDB's error type for statements that `json_serialize_sql` does not support, which is everything except
     /// SELECT.
-    private static final String NO_SELECT = "not implemented";
+    private static final String NOT_A_SELECT = "not implemented";
+
+    /// Maximum length of the text that a query passes to `json_serialize_sql`. The parser recurses without a limit, and
+    /// its tree doubles with each level of `case x when … when …` that is nested in `x`.
+    private static final int MAX_PARSED_CHARS = 256;
 
     private final Set<Signal> signals = EnumSet.noneOf(Signal.class);
 
@@ -64,7 +68,7 @@ final class SqlGuard {
     static Set<Signal> viewsOf(SqlTree.Node tree) throws QueryFailedException {
         if (Boolean.TRUE.equals(tree.get("error"))) {
             String type = text(tree, "error_type");
-            if (type.equals(NO_SELECT)) {
+            if (type.equals(NOT_A_SELECT)) {
                 throw forbidden("only SELECT, DESCRIBE, SHOW, EXPLAIN, UNPIVOT and PIVOT are supported; PIVOT needs a"
                         + " list of values, as in 'pivot logs on severity in (9, 17) using count(*)'");
             }
@@ -99,9 +103,9 @@ final class SqlGuard {
             throw forbidden("this kind of query is not supported: " + type.toLowerCase(Locale.ROOT));
         }
         if (expression) {
-            judgeExpression(node, under);
+            checkExpression(node, under);
         } else {
-            judgeTable(node, type, tables);
+            checkTable(node, type, tables);
         }
         Set<String> visible = tables;
         if (node.get("cte_map") instanceof Map<?, ?> map && map.get("map") instanceof List<?> entries) {
@@ -123,9 +127,9 @@ final class SqlGuard {
         }
     }
 
-    private void judgeTable(Map<?, ?> node, String type, Set<String> tables) throws QueryFailedException {
+    private void checkTable(Map<?, ?> node, String type, Set<String> tables) throws QueryFailedException {
         switch (type) {
-            case "BASE_TABLE" -> judgeName(node, tables);
+            case "BASE_TABLE" -> checkTableName(node, tables);
             case "TABLE_FUNCTION" -> {
                 if (!(node.get("function") instanceof Map<?, ?> function)
                         || !text(function, "class").equals("FUNCTION")
@@ -137,7 +141,7 @@ final class SqlGuard {
             case "SHOW_REF" -> {
                 // `SHOW logs` contains a table name, `DESCRIBE logs` a query.
                 if (!(node.get("query") instanceof Map<?, ?>)) {
-                    judgeName(node, Set.of());
+                    checkTableName(node, Set.of());
                 }
             }
             case "PIVOT" -> {
@@ -156,7 +160,7 @@ final class SqlGuard {
                         .anyMatch(pivot -> pivot instanceof Map<?, ?> map && !text(map, "pivot_enum").isEmpty());
     }
 
-    private void judgeName(Map<?, ?> node, Set<String> tables) throws QueryFailedException {
+    private void checkTableName(Map<?, ?> node, Set<String> tables) throws QueryFailedException {
         String name = folded(text(node, "table_name"));
         if (isQualified(node) || node.get("at_clause") != null) {
             throw forbidden("table " + oneLine(name)
@@ -175,13 +179,17 @@ final class SqlGuard {
     }
 
     /// Also called for table functions, with their arguments.
-    private static void judgeExpression(Map<?, ?> node, String under) throws QueryFailedException {
+    private static void checkExpression(Map<?, ?> node, String under) throws QueryFailedException {
         switch (text(node, "class")) {
             case "FUNCTION", "WINDOW" -> {
                 String name = text(node, "function_name").toLowerCase(Locale.ROOT);
                 boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
-                if (isQualified(node) || !ofTable && !SqlFunctions.allows(name)) {
+                if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
                     throw forbidden("the function " + oneLine(name) + " is not supported");
+                }
+                if (name.equals("json_serialize_sql") && !hasOnlyShortLiterals(node)) {
+                    throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS
+                            + " characters");
                 }
                 if (Boolean.TRUE.equals(node.get("export_state"))) {
                     throw forbidden("EXPORT_STATE is not supported");
@@ -196,6 +204,13 @@ final class SqlGuard {
         }
     }
 
+    private static boolean hasOnlyShortLiterals(Map<?, ?> call) {
+        return call instanceof SqlTree.Node node
+                && SqlEdits.arguments(node).stream()
+                        .allMatch(argument -> argument.text("class").equals("CONSTANT")
+                                && SqlEdits.literal(argument).length() <= MAX_PARSED_CHARS);
+    }
+
     private static boolean isQualified(Map<?, ?> node) {
         boolean longPath = node.get("qualified_name") instanceof Map<?, ?> qualified
                 && qualified.get("path") instanceof List<?> path
@@ -206,7 +221,7 @@ final class SqlGuard {
     }
 
     private static Set<String> with(Set<String> names, String name) throws QueryFailedException {
-        if (NO_EXPRESSION.matcher(folded(name)).matches()) {
+        if (RESERVED_NAME.matcher(folded(name)).matches()) {
             throw forbidden("a common table expression cannot be named " + oneLine(name));
         }
         Set<String> more = new HashSet<>(names);

@@ -139,19 +139,20 @@ final class SqlLiterals {
     /// The text that the engine converts to the bytes of an id. The macro `openwit_id` reads the same forms from rows.
     ///
     /// @param text hex digits, whose leading zeros may be missing, or a UUID
-    /// @param digits length of a complete id
+    /// @param digits length of a complete id, or [SqlType.AnyId#ANY_LENGTH]
     /// @throws QueryFailedException the text cannot be an id
     static String idBytes(String text, int digits) throws QueryFailedException {
         String bare = text.strip();
         Matcher id = ID.matcher(UUID.matcher(bare).matches() ? bare.replace("-", "") : bare);
-        if (!id.matches() || id.group(1).length() > TRACE_ID_DIGITS) {
+        boolean isAnyLength = digits == SqlType.AnyId.ANY_LENGTH;
+        if (!id.matches() || (id.group(1).length() > TRACE_ID_DIGITS && !isAnyLength)) {
             throw new QueryFailedException(
                     INVALID, quoted(text) + " is not an id: an id has 1 to " + TRACE_ID_DIGITS + " hex digits");
         }
-        // A trace id may be compared with a span id, as in a search of both columns. It then equals none.
         int length = id.group(1).length();
-        return ("0".repeat((length > digits ? TRACE_ID_DIGITS : digits) - length) + id.group(1))
-                .replaceAll("..", "\\\\x$0");
+        // A trace id may be compared with a span id, as in a search of both columns. It then equals none.
+        int zeros = isAnyLength ? length % 2 : (length > digits ? TRACE_ID_DIGITS : digits) - length;
+        return ("0".repeat(zeros) + id.group(1)).replaceAll("..", "\\\\x$0");
     }
 
     private static String quoted(String text) {

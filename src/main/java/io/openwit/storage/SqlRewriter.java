@@ -5,6 +5,9 @@ import static io.openwit.storage.SqlTree.folded;
 import io.openwit.model.Signal;
 import io.openwit.storage.SqlScope.Table;
 import io.openwit.storage.SqlTree.Node;
+import io.openwit.storage.SqlType.AnyId;
+import io.openwit.storage.SqlType.IdBytes;
+import io.openwit.storage.SqlType.IdText;
 import io.openwit.storage.SqlType.Local;
 import io.openwit.storage.SqlType.Member;
 import io.openwit.storage.SqlType.Plain;
@@ -13,20 +16,22 @@ import io.openwit.storage.TextOrders.Stage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /// Rewrites a query so that times, ids and attributes can be compared as people write it.
 ///
-/// This class follows the types of columns through tables, subqueries and aliases. [SqlExpressions] and [SqlCalls] find
-/// the types of expressions, [SqlComparisons] converts texts, and [TextOrders] notes where texts are ordered.
+/// This class follows the types of columns through tables, subqueries and aliases. [SqlColumns] finds those of `*` and
+/// of pivots, and [SqlExpressions] and [SqlCalls] those of expressions. [SqlComparisons] converts texts, and
+/// [TextOrders] notes where texts are ordered.
 ///
 /// Design note: macros with the names of the engine's functions can replace `now()`, but neither casts nor operators.
 /// `at time zone` needs a macro that distinguishes the types of its arguments. The engine's work for such a macro
 /// doubles with each level of nesting: a statement with 40 nested calls did not end within minutes.
 final class SqlRewriter {
-    /// Maximum number of columns whose types are followed in one `select`. `select *, *` doubles them at each level.
-    private static final int MAX_COLUMNS = 4096;
+    static final String MIXED_SETS = "`intersect` or `except` compares a text with a number or a time as texts, in"
+            + " which 200.0 differs from 200; write number(x) or x::timestamp for the text x";
 
     /// Returns the column name that the engine derives from an expression.
     interface Names {
@@ -36,9 +41,8 @@ final class SqlRewriter {
     private final Names names;
     private final SqlEdits edits = new SqlEdits();
     private final SqlComparisons comparisons = new SqlComparisons(edits);
-    private final TextOrders orders = new TextOrders(comparisons::typeOf);
+    private final TextOrders orders = new TextOrders(edits, comparisons::typeOf);
     private final SqlExpressions expressions = new SqlExpressions(edits, comparisons, orders, this::query);
-    private boolean hasMixedJoin;
 
     SqlRewriter(Names names) {
         this.names = names;
@@ -61,14 +65,14 @@ final class SqlRewriter {
                 : type.item() instanceof Local;
     }
 
-    /// Whether the query differs from what it was.
+    /// Whether [#rewrite] has changed the query.
     boolean hasChanged() {
         return edits.count() > 0;
     }
 
-    /// Whether `using` or `natural` joins a text to another type. Such a join has no condition that could be rewritten.
-    boolean hasMixedJoin() {
-        return hasMixedJoin;
+    /// A warning about a comparison that cannot be rewritten, and whose result can therefore be wrong.
+    Optional<String> warning() {
+        return comparisons.warning();
     }
 
     /// The places at which the rewritten query orders texts.
@@ -107,28 +111,76 @@ final class SqlRewriter {
     private Row setOperation(Node query, SqlScope scope) throws SQLException, QueryFailedException {
         boolean byName = query.text("setop_type").equals("UNION_BY_NAME");
         List<Member> columns = new ArrayList<>();
+        boolean isUnion = query.text("setop_type").startsWith("UNION");
+        List<Row> parts = new ArrayList<>();
         boolean inOrder = true;
         for (Node part : query.nodes("children")) {
-            Row its = query(part, scope);
-            inOrder &= its.inOrder();
+            Row ofPart = query(part, scope);
+            parts.add(ofPart);
+            inOrder &= ofPart.inOrder();
             boolean isFirst = columns.isEmpty();
             Row known = new Row(List.copyOf(columns), true);
             for (int i = 0; i < columns.size(); i++) {
                 Member column = columns.get(i);
-                SqlType other = byName ? its.find(column.name()).orElse(Plain.UNKNOWN) : its.at(i);
-                // The engine unites a text with any other type to a text.
-                boolean isText = column.type() == Plain.TEXT || other == Plain.TEXT;
-                columns.set(i, new Member(column.name(), isText ? Plain.TEXT : column.type().or(other)));
+                SqlType other = byName ? ofPart.find(column.name()).orElse(Plain.UNKNOWN) : ofPart.at(i);
+                SqlType type = united(column.type(), other);
+                if (type == Plain.TEXT && isTextAndOther(column.type(), other) && !isUnion) {
+                    comparisons.warn(MIXED_SETS);
+                }
+                columns.set(i, new Member(column.name(), type));
             }
-            its.members().stream()
+            ofPart.members().stream()
                     .filter(column -> isFirst || (byName && known.find(column.name()).isEmpty()))
                     .forEach(columns::add);
         }
         Row result = new Row(columns, inOrder);
+        for (int i = 0; i < parts.size(); i++) {
+            readIds(query, i, parts.get(i), result);
+        }
         Node rows = SqlEdits.select(List.of(), SqlEdits.table(TextOrders.unordered(query), List.of()));
         SqlScope ofResult = scope.open(new SqlScope.Select(rows, List.of(new Table("", result))));
         modifiers(query, result, ofResult);
         return result;
+    }
+
+    /// In a set operation, the engine unites a text with bytes to bytes, and with any other type to a text.
+    private static SqlType united(SqlType one, SqlType other) {
+        SqlType type = one.or(other);
+        if (type instanceof AnyId id) {
+            return one instanceof IdBytes || other instanceof IdBytes ? new IdBytes(id.digits()) : id;
+        }
+        return one == Plain.TEXT || other == Plain.TEXT ? Plain.TEXT : type;
+    }
+
+    /// Converts the texts of one part of a set operation that are united with ids.
+    private void readIds(Node operation, int index, Row part, Row result) {
+        boolean byName = operation.text("setop_type").equals("UNION_BY_NAME");
+        List<Node> parts = new ArrayList<>(operation.nodes("children"));
+        int before = edits.count();
+        List<Node> items = new ArrayList<>();
+        for (int i = 0; part.inOrder() && i < part.members().size(); i++) {
+            Member column = part.members().get(i);
+            Node item = SqlEdits.columnAt(i);
+            if (isText(column.type())
+                    && (byName ? result.member(column.name()) : result.at(i)) instanceof IdBytes(int digits)) {
+                item.put("alias", spelling(column.name(), parts.get(index)));
+                comparisons.readId(item, column.type() instanceof IdText(int own) ? own : digits);
+            }
+            items.add(item);
+        }
+        if (edits.count() > before) {
+            parts.set(index, SqlEdits.select(items, SqlEdits.table(parts.get(index), List.of())));
+            edits.put(operation, "children", parts);
+        }
+    }
+
+    /// A folded name in the case in which a `select` has it as an alias.
+    private static String spelling(String name, Node select) {
+        return select.nodes("select_list").stream()
+                .map(item -> item.text("alias"))
+                .filter(alias -> folded(alias).equals(name))
+                .findFirst()
+                .orElse(name);
     }
 
     private Row select(Node query, SqlScope outer) throws SQLException, QueryFailedException {
@@ -136,10 +188,10 @@ final class SqlRewriter {
         List<Member> columns = new ArrayList<>();
         boolean inOrder = true;
         for (Node item : query.nodes("select_list")) {
-            Row its = item.text("class").equals("STAR") ? star(item, query, scope) : item(item, scope);
-            boolean fits = columns.size() + its.members().size() <= MAX_COLUMNS;
-            columns.addAll(fits ? its.members() : List.of());
-            inOrder &= fits && its.inOrder();
+            Row ofItem = item.text("class").equals("STAR") ? star(item, query, scope) : item(item, scope);
+            boolean fits = columns.size() + ofItem.members().size() <= SqlColumns.MAX_COLUMNS;
+            columns.addAll(fits ? ofItem.members() : List.of());
+            inOrder &= fits && ofItem.inOrder();
         }
         expressions.visit(query.get("where_clause"), scope, Stage.ROWS);
         expressions.visit(query.get("group_expressions"), scope, Stage.ROWS);
@@ -164,6 +216,10 @@ final class SqlRewriter {
         if (SqlEdits.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
             return new Row(struct.members(), false);
         }
+        Optional<Row> repeated = SqlColumns.ofRepeated(item, scope, comparisons::typeOf);
+        if (repeated.isPresent()) {
+            return repeated.get();
+        }
         List<String> path = original.texts("column_names");
         String name = original.text("alias").isEmpty() && !path.isEmpty() ? path.getLast() : original.text("alias");
         if (name.isEmpty() && (edits.count() > before || isLocal(type))) {
@@ -186,34 +242,9 @@ final class SqlRewriter {
 
     private Row star(Node star, Node query, SqlScope scope) throws SQLException, QueryFailedException {
         expressions.visit(star.get("replace_list"), scope, Stage.GROUPS);
-        String table = star.text("relation_name");
-        Row all = scope.columns(table);
-        if (!table.isEmpty()
-                && all.members().isEmpty()
-                && scope.find(List.of(table)).orElse(all) instanceof Row struct) {
-            all = struct;
-        }
-        List<String> excluded = star.texts("exclude_list").stream().map(SqlTree::folded).toList();
-        List<Member> columns = new ArrayList<>();
-        for (Member column : all.members()) {
-            String name = column.name();
-            SqlType type = column.type();
-            for (Node replacement : star.nodes("replace_list")) {
-                if (folded(replacement.text("key")).equals(column.name())) {
-                    type = comparisons.typeOf(replacement.node("value"));
-                }
-            }
-            for (Node rename : star.nodes("rename_list")) {
-                if (folded(rename.node("key").text("column")).equals(column.name())) {
-                    name = rename.text("value");
-                }
-            }
-            if (!excluded.contains(column.name())) {
-                columns.add(new Member(name, type));
-            }
-        }
-        boolean selects = star.get("expr") != null || !star.nodes("qualified_exclude_list").isEmpty();
-        return new Row(columns, all.inOrder() && !selects && (!table.isEmpty() || !merges(query.node("from_table"))));
+        Row columns = SqlColumns.ofStar(star, scope, comparisons::typeOf);
+        boolean isMerged = star.text("relation_name").isEmpty() && merges(query.node("from_table"));
+        return new Row(columns.members(), columns.inOrder() && !isMerged);
     }
 
     /// Whether a join shows fewer columns than its tables have.
@@ -226,12 +257,14 @@ final class SqlRewriter {
                         || merges(from.node("right")));
     }
 
+    /// Rewrites a part of `from`, and returns its tables.
+    ///
     /// @param query the `select` that reads the tables
     private List<Table> tables(Node from, Node query, SqlScope scope) throws SQLException, QueryFailedException {
         if (from.text("type").equals("JOIN")) {
             List<Table> tables = new ArrayList<>(tables(from.node("left"), query, scope));
             List<Table> right = tables(from.node("right"), query, reading(from.node("left"), tables, scope));
-            hasMixedJoin |= isMixed(from, tables, right);
+            checkJoinByName(from, tables, right);
             tables.addAll(right);
             // The conditions of the query may refer to tables that a later join adds.
             boolean isLast = query.node("from_table").equals(from);
@@ -243,16 +276,27 @@ final class SqlRewriter {
         return List.of(new Table(name, columns(from, query, scope).renamed(from.texts("column_name_alias"))));
     }
 
-    private static boolean isMixed(Node join, List<Table> left, List<Table> right) {
+    /// Warns if `using` or `natural` joins a text to another type. Such a join has no condition to rewrite.
+    private void checkJoinByName(Node join, List<Table> left, List<Table> right) {
         List<String> using = join.texts("using_columns").stream().map(SqlTree::folded).toList();
-        return left.stream()
+        left.stream()
                 .flatMap(table -> table.columns().members().stream())
                 .filter(column -> using.contains(column.name()) || join.text("ref_type").equals("NATURAL"))
-                .anyMatch(column -> right.stream()
+                .filter(column -> right.stream()
                         .flatMap(table -> table.columns().find(column.name()).stream())
-                        .anyMatch(type -> (type == Plain.TEXT) != (column.type() == Plain.TEXT)
-                                && type != Plain.UNKNOWN
-                                && column.type() != Plain.UNKNOWN));
+                        .anyMatch(type -> isTextAndOther(type, column.type())))
+                .map(column -> SqlGuard.oneLine(column.name()))
+                .forEach(name -> comparisons.warn("`using` or `natural` joins the text " + name + " to a number, a time"
+                        + " or an id, which can round the text, ignore its offset or miss the id; write"
+                        + " `a join b on a." + name + " = b." + name + "`"));
+    }
+
+    private static boolean isTextAndOther(SqlType one, SqlType other) {
+        return isText(one) != isText(other) && one != Plain.UNKNOWN && other != Plain.UNKNOWN;
+    }
+
+    private static boolean isText(SqlType type) {
+        return type == Plain.TEXT || type instanceof IdText;
     }
 
     /// The scope of expressions inside `from`, which can refer to some of its tables.
@@ -269,7 +313,8 @@ final class SqlRewriter {
             case "PIVOT" -> {
                 SqlScope inside = reading(table.node("source"), tables(table.node("source"), query, scope), scope);
                 expressions.visit(table.with("source", null), inside, Stage.ROWS);
-                yield new Row(inside.columns("").members(), false);
+                readPivotIds(table);
+                yield SqlColumns.ofPivot(table, inside, comparisons::typeOf);
             }
             case "SHOW_REF" -> {
                 int before = orders.count();
@@ -284,6 +329,21 @@ final class SqlRewriter {
             }
             default -> Row.UNKNOWN;
         };
+    }
+
+    /// Converts the texts in `on trace_id in (…)`. Their columns keep their names.
+    private void readPivotIds(Node pivot) throws QueryFailedException {
+        for (Node key : pivot.nodes("pivots")) {
+            List<Node> columns = key.nodes("pivot_expressions");
+            boolean isId = columns.size() == 1 && comparisons.commonType(columns) instanceof IdBytes;
+            for (Node entry : key.nodes("entries")) {
+                Node value = entry.node("star_expr");
+                if (isId && SqlEdits.isText(value)) {
+                    entry.put("alias", entry.text("alias").isEmpty() ? SqlEdits.literal(value) : entry.text("alias"));
+                    comparisons.compare("COMPARE_EQUAL", List.of(columns.getFirst(), value));
+                }
+            }
+        }
     }
 
     private Row tableFunction(Node table, SqlScope scope) throws SQLException, QueryFailedException {

@@ -30,7 +30,9 @@ final class SqlScope {
     /// @param query has the members of a `select` in the syntax tree
     record Select(Node query, List<Table> tables) implements Origin {}
 
-    record Lambda(Row parameters) implements Origin {}
+    /// @param node the lambda in the syntax tree
+    /// @param list the first argument of the call that has the lambda
+    record Lambda(Node node, Node list, Row parameters) implements Origin {}
 
     /// A table in `from`.
     record Table(String name, Row columns) {}
@@ -91,10 +93,10 @@ final class SqlScope {
     Row columns(String table) {
         List<Member> columns = new ArrayList<>();
         boolean inOrder = true;
-        for (Table its : origin instanceof Select select ? select.tables() : List.<Table>of()) {
-            if (table.isEmpty() || folded(its.name()).equals(folded(table))) {
-                columns.addAll(its.columns().members());
-                inOrder &= its.columns().inOrder();
+        for (Table candidate : origin instanceof Select select ? select.tables() : List.<Table>of()) {
+            if (table.isEmpty() || folded(candidate.name()).equals(folded(table))) {
+                columns.addAll(candidate.columns().members());
+                inOrder &= candidate.columns().inOrder();
             }
         }
         return new Row(columns, inOrder && !columns.isEmpty());
@@ -114,8 +116,8 @@ final class SqlScope {
 
     private Optional<SqlType> findHere(List<String> path) {
         String first = path.getFirst();
-        if (origin instanceof Lambda(Row parameters)) {
-            return parameters.find(first).map(type -> members(type, path, 1));
+        if (origin instanceof Lambda lambda) {
+            return lambda.parameters().find(first).map(type -> members(type, path, 1));
         }
         Row table = columns(first);
         Optional<SqlType> ofTable = path.size() > 1 ? table.find(path.get(1)) : Optional.empty();

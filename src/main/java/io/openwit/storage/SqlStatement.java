@@ -28,17 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// @param localTimes names of the columns in the result that contain local times, in lower case
 /// @param times conditions on the times of the views
 /// @param orders the places at which it orders texts
-/// @param hasMixedJoin see [SqlRewriter#hasMixedJoin]
+/// @param comparisonWarning see [SqlRewriter#warning]
 record SqlStatement(
         Set<Signal> views,
         String text,
         Set<String> localTimes,
         TimeFilters times,
         TextOrders orders,
-        boolean hasMixedJoin) {
-    static final String MIXED_JOIN = "`using` or `natural` joins a text to a number, a time or an id, which can round"
-            + " the text or ignore its offset; join these columns with `on`";
-
+        Optional<String> comparisonWarning) {
     private static final Logger LOG = Logger.getLogger(SqlStatement.class.getName());
 
     /// Maximum number of different places whose texts are checked. Each check is a query.
@@ -71,12 +68,12 @@ record SqlStatement(
             orders.keepFirst(0);
         }
         if (!rewriter.hasChanged()) {
-            return new SqlStatement(views, sql, localTimes, times, orders, rewriter.hasMixedJoin());
+            return new SqlStatement(views, sql, localTimes, times, orders, rewriter.warning());
         }
         String text = write(connection, tree);
         // The guard also checks the new text, so that an error in the engine's translation cannot open a way around it.
         Set<Signal> viewsOfText = SqlGuard.viewsOf(parse(connection, text));
-        return new SqlStatement(viewsOfText, prefix + text, localTimes, times, orders, rewriter.hasMixedJoin());
+        return new SqlStatement(viewsOfText, prefix + text, localTimes, times, orders, rewriter.warning());
     }
 
     /// Whether the result is the plan of a query, and not its rows.
@@ -138,8 +135,11 @@ record SqlStatement(
             try {
                 if (areAllNumbers(connection, texts, () -> nanosLeft.getAsLong() - reserved)) {
                     String subject = subject(connection, order);
+                    String numbers = order.isList()
+                            ? "[number(x) for x in " + subject + "]"
+                            : "number(" + subject + ")";
                     return Optional.of("all values of " + subject + " are numbers, but they were ordered as texts,"
-                            + " in which 9 is greater than 100; write number(" + subject + ") to order the numbers");
+                            + " in which 9 is greater than 100; write " + numbers + " to order the numbers");
                 }
             } catch (SQLException e) {
                 if (Engine.isFatal(e)) {

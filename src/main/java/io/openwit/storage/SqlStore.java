@@ -172,8 +172,8 @@ final class SqlStore implements SqlQuery, AutoCloseable {
         try (Statement statement = connection.createStatement()) {
             long nanosLeft = deadline - clocks.monotonicNanos();
             try (ResultSet result = StreamedResult.open(connection, statement, query, nanosLeft)) {
-                if (query.hasMixedJoin()) {
-                    sink.warning(SqlStatement.MIXED_JOIN);
+                if (query.comparisonWarning().isPresent()) {
+                    sink.warning(query.comparisonWarning().get());
                 } else if (query.ordersTexts()) {
                     // The checks have a connection of their own, because they would end the streamed result.
                     try (DuckDBConnection second = current.connect()) {

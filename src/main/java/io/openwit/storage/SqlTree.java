@@ -14,6 +14,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the syntax tree of a statement, in the JSON of the engine's `json_serialize_sql` and
@@ -90,7 +93,7 @@ final class SqlTree {
     }
 
     /// A number, as it is written.
-    private record Digits(String text) {}
+    record Digits(String text) {}
 
     static Node parse(String json) throws QueryFailedException {
         try (JsonParser in = JSON.createParser(json)) {
@@ -167,23 +170,55 @@ final class SqlTree {
 
     /// A copy that shares no node with the original.
     static Node copy(Node tree) {
+        return copy(tree, UnaryOperator.identity());
+    }
+
+    /// @param source returns for each node of the tree the node that is copied in its place
+    static Node copy(Node tree, UnaryOperator<Node> source) {
         Node copy = new Node();
-        tree.forEach((name, value) -> copy.put(name, copyOf(value)));
+        source.apply(tree).forEach((name, value) -> copy.put(name, copyOf(value, source)));
         return copy;
     }
 
-    private static @Nullable Object copyOf(@Nullable Object value) {
+    private static @Nullable Object copyOf(@Nullable Object value, UnaryOperator<Node> source) {
         return switch (value) {
-            case Node node -> copy(node);
+            case Node node -> copy(node, source);
             case List<?> list -> {
                 List<@Nullable Object> items = new ArrayList<>(list.size());
                 for (Object item : list) {
-                    items.add(copyOf(item));
+                    items.add(copyOf(item, source));
                 }
                 yield items;
             }
             case null, default -> value;
         };
+    }
+
+    /// The first wanted node in a part of the tree.
+    ///
+    /// @param isSearched whether the members of a node are searched
+    static Optional<Node> find(@Nullable Object value, Predicate<Node> isSearched, Predicate<Node> isWanted) {
+        if (value instanceof Node node && isWanted.test(node)) {
+            return Optional.of(node);
+        }
+        Iterable<?> parts =
+                switch (value) {
+                    case Node node when isSearched.test(node) -> node.values();
+                    case List<?> list -> list;
+                    case null, default -> List.of();
+                };
+        for (Object part : parts) {
+            Optional<Node> found = find(part, isSearched, isWanted);
+            if (found.isPresent()) {
+                return found;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Whether the node is a `select`, a set operation or a recursive common table expression.
+    static boolean isQuery(Node node) {
+        return node.text("type").endsWith("_NODE");
     }
 
     /// The name in the form in which the engine compares names: only ASCII letters are folded to lower case.

@@ -16,9 +16,13 @@ sealed interface SqlType {
     enum Plain implements SqlType {
         /// The rewriter leaves such values to the engine.
         UNKNOWN,
+        /// `columns(…)` that may select columns of different types.
+        MIXED,
         /// A part of a JSON text. It is compared with numbers as a text is.
         JSON,
         TEXT,
+        /// Bytes that the query makes, as with `unhex`.
+        BYTES,
         NUMBER,
         /// The difference of two times.
         INTERVAL,
@@ -33,10 +37,20 @@ sealed interface SqlType {
     /// @param zone empty if the zone is not a literal
     record Local(String zone) implements SqlType {}
 
-    /// The id of a trace or span, as bytes.
-    ///
-    /// @param digits its length in hex
-    record IdBytes(int digits) implements SqlType {}
+    /// The id of a trace or span.
+    sealed interface AnyId extends SqlType {
+        /// The length of a part of an id, or of several ids in a row. Texts get no leading zeros for these.
+        int ANY_LENGTH = 0;
+
+        /// Its length in hex.
+        int digits();
+    }
+
+    /// An id as the views have it.
+    record IdBytes(int digits) implements AnyId {}
+
+    /// The hex digits of an id, or the text that stands in for it, as from `coalesce(trace_id, 'none')`.
+    record IdText(int digits) implements AnyId {}
 
     record ListOf(SqlType element) implements SqlType {}
 
@@ -114,6 +128,10 @@ sealed interface SqlType {
         if (this instanceof ListOf(SqlType one) && other instanceof ListOf(SqlType two)) {
             return new ListOf(one.or(two));
         }
+        if (this instanceof AnyId one && other instanceof AnyId two) {
+            // A text that is too long for the shorter id is read as the longer one.
+            return one.digits() <= two.digits() ? one : two;
+        }
         if (this instanceof Plain one) {
             return other instanceof Plain two && one.compareTo(two) > 0 ? one : other;
         }
@@ -131,7 +149,7 @@ sealed interface SqlType {
             case MapOf(SqlType value) -> value;
             case Plain plain -> plain == Plain.TEXT || plain == Plain.JSON || plain.isTime() ? plain : Plain.UNKNOWN;
             case Local local -> local;
-            case IdBytes _, Row _ -> Plain.UNKNOWN;
+            case AnyId _, Row _ -> Plain.UNKNOWN;
         };
     }
 
@@ -147,7 +165,7 @@ sealed interface SqlType {
                         .or(() -> of(Signal.LOGS).find(name))
                         .filter(type -> type != Plain.TEXT && type != Plain.NUMBER)
                         .orElse(Plain.UNKNOWN);
-            case Plain _, Local _, IdBytes _, ListOf _ -> Plain.UNKNOWN;
+            case Plain _, Local _, AnyId _, ListOf _ -> Plain.UNKNOWN;
         };
     }
 }

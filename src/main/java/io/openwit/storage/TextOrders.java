@@ -51,15 +51,20 @@ final class TextOrders {
     /// @param filter the condition of an aggregate that sees only some rows
     private record Place(Node subject, Node texts, @Nullable Object filter, SqlScope scope, Stage stage) {}
 
-    /// @param subject the expression that is ordered
+    /// @param subject the expression that is ordered, as the user wrote it
+    /// @param isList whether the subject is a list of texts, and not one text
     /// @param query has the column [#TEXTS]
-    record Order(Node subject, Node query) {}
+    record Order(Node subject, boolean isList, Node query) {}
 
+    private final SqlEdits edits;
     private final Function<Node, SqlType> types;
     private final List<Place> places = new ArrayList<>();
+
+    /// The expressions that are ordered. [#relaxed] leaves out the conditions that contain one.
     private final Set<Node> ordered = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    TextOrders(Function<Node, SqlType> types) {
+    TextOrders(SqlEdits edits, Function<Node, SqlType> types) {
+        this.edits = edits;
         this.types = types;
     }
 
@@ -78,6 +83,9 @@ final class TextOrders {
     }
 
     private void note(List<Node> values, @Nullable Object filter, SqlScope scope, Stage stage) {
+        if (values.size() == 1) {
+            noteParts(values.getFirst(), filter, scope, stage);
+        }
         List<Node> ofRows = values.stream().filter(value -> !SqlEdits.isText(value)).toList();
         boolean mayBeNumbers = values.stream()
                 .allMatch(value -> types.apply(value) == Plain.TEXT
@@ -85,23 +93,40 @@ final class TextOrders {
         if (mayBeNumbers && !ofRows.isEmpty()) {
             Node[] unnamed = ofRows.stream().map(value -> value.with("alias", "")).toArray(Node[]::new);
             ordered.addAll(ofRows);
-            add(new Place(unnamed[0], call("list_value", unnamed), filter, scope, stage));
+            add(new Place(ofRows.getFirst(), call("list_value", unnamed), filter, scope, stage));
+        }
+    }
+
+    /// Lists and structs are ordered by their parts.
+    private void noteParts(Node value, @Nullable Object filter, SqlScope scope, Stage stage) {
+        if (types.apply(value).equals(new ListOf(Plain.TEXT))) {
+            ordered.add(value);
+            add(new Place(value, value.with("alias", ""), filter, scope, stage));
+        } else if (SqlEdits.isCall(value, "row") || SqlEdits.isCall(value, "struct_pack")) {
+            arguments(value).forEach(part -> note(List.of(part), filter, scope, stage));
         }
     }
 
     private void add(Place place) {
-        // No query can return the values that the parameter of a lambda takes.
-        if (places.size() < MAX_PLACES
-                && place.scope().outwards().stream().noneMatch(scope -> scope.origin() instanceof SqlScope.Lambda)) {
+        if (place.scope().origin() instanceof SqlScope.Lambda lambda) {
+            // The texts of a place in a lambda are those that it gets for all elements of the list.
+            if (types.apply(lambda.list()) instanceof ListOf) {
+                Node lists = call("list_transform", lambda.list(), lambda.node().with("expr", place.texts()));
+                SqlScope outer = place.scope().outwards().get(1);
+                add(new Place(place.subject(), call("flatten", lists), place.filter(), outer, place.stage()));
+            }
+        } else if (places.size() < MAX_PLACES) {
             places.add(place);
         }
     }
 
     /// Notes what a function, an aggregate or a window orders.
-    void noteCall(Node call, SqlScope scope, Stage stage) {
+    ///
+    /// @param name of the function, in lower case
+    void noteCall(Node call, String name, SqlScope scope, Stage stage) {
         List<Node> arguments = arguments(call);
         Object filter = call.containsKey("filter_expr") ? call.get("filter_expr") : call.get("filter");
-        switch (arguments.isEmpty() ? "" : folded(call.text("function_name"))) {
+        switch (arguments.isEmpty() ? "" : name) {
             case "min", "max", "median", "quantile", "quantile_disc" ->
                 note(List.of(arguments.getFirst()), filter, scope, stage);
             case "arg_max", "arg_min", "argmax", "argmin", "max_by", "min_by", "arg_max_null", "arg_min_null",
@@ -109,13 +134,8 @@ final class TextOrders {
                 note(arguments.stream().skip(1).limit(1).toList(), filter, scope, stage);
             case "greatest", "least" -> note(arguments, scope, stage);
             case "list_min", "list_max", "list_median", "list_sort", "array_sort", "list_reverse_sort",
-                    "array_reverse_sort", "list_grade_up", "array_grade_up", "grade_up" -> {
-                Node list = arguments.getFirst();
-                if (types.apply(list) instanceof ListOf(SqlType element) && element == Plain.TEXT) {
-                    ordered.add(list);
-                    add(new Place(list, list, null, scope, stage));
-                }
-            }
+                    "array_reverse_sort", "list_grade_up", "array_grade_up", "grade_up", "list_quantile",
+                    "list_quantile_disc" -> noteParts(arguments.getFirst(), null, scope, stage);
             default -> {}
         }
         List<Node> orders = new ArrayList<>(call.node("order_bys").nodes("orders"));
@@ -173,6 +193,8 @@ final class TextOrders {
         }
     }
 
+    /// Notes a column of a query's result that has no expression of its own, such as one of `*`.
+    ///
     /// @param outer the scope around the query
     private void noteResult(Node query, Row result, int position, SqlScope outer) {
         if (places.size() == MAX_PLACES) {
@@ -215,9 +237,12 @@ final class TextOrders {
                         .with("where_clause", relaxed(outer.query().get("where_clause")));
             }
         }
-        return new Order(place.subject(), query);
+        Node subject = place.subject();
+        Node named = SqlEdits.isUnpack(subject) ? subject.nodes("children").getFirst() : subject;
+        return new Order(edits.original(named), types.apply(subject) instanceof ListOf, query);
     }
 
+    /// The `select` around a place, changed so that it returns the place's texts.
     private Node texts(Place place) {
         Node around = place.scope().origin() instanceof SqlScope.Select select
                 ? select.query()
@@ -251,13 +276,14 @@ final class TextOrders {
     ///
     /// @param aliases of such expressions
     private static boolean needsGroups(Node expression, Set<String> aliases) {
-        return contains(expression, false, node -> {
+        Predicate<Node> isOfGroups = node -> {
             List<String> path = node.texts("column_names");
             return node.text("class").equals("WINDOW")
                     || node.text("type").equals("GROUPING_FUNCTION")
                     || SqlFunctions.isAggregate(folded(node.text("function_name")))
                     || (path.size() == 1 && aliases.contains(folded(path.getFirst())));
-        });
+        };
+        return SqlTree.find(expression, node -> !SqlTree.isQuery(node), isOfGroups).isPresent();
     }
 
     /// The condition with `true` for each part that orders texts. Such a part would hide some of the texts.
@@ -268,28 +294,15 @@ final class TextOrders {
         if (node.text("class").equals("CONJUNCTION")) {
             return node.with("children", node.nodes("children").stream().map(this::relaxed).toList());
         }
-        return contains(node, true, ordered::contains) ? SqlEdits.constant("BOOLEAN", "true") : node;
+        boolean ordersTexts = SqlTree.find(node, _ -> true, ordered::contains).isPresent();
+        return ordersTexts ? SqlEdits.constant("BOOLEAN", "true") : node;
     }
 
+    /// The tables with [#relaxed] conditions in their joins.
     private Node relaxedJoins(Node from) {
         // The engine refuses an `asof` join without its inequality.
         return from.text("type").equals("JOIN") && !from.text("ref_type").equals("ASOF")
                 ? from.with("left", relaxedJoins(from.node("left"))).with("condition", relaxed(from.get("condition")))
                 : from;
-    }
-
-    private static boolean contains(@Nullable Object value, boolean inSubqueries, Predicate<Node> wanted) {
-        Iterable<?> parts =
-                switch (value) {
-                    case Node node -> inSubqueries || !node.text("type").endsWith("_NODE") ? node.values() : List.of();
-                    case List<?> list -> list;
-                    case null, default -> List.of();
-                };
-        for (Object part : parts) {
-            if (contains(part, inSubqueries, wanted)) {
-                return true;
-            }
-        }
-        return value instanceof Node node && wanted.test(node);
     }
 }

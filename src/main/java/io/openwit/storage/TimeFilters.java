@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// - It is among those that `where` joins by `and`, and compares a time column with a constant.
 /// - The `select` reads the view directly, and not on the side of a join where a missing row would change others.
 ///
-/// A view can occur in a statement several times. Then the statement needs what any of the places needs. Places where
-/// the name of a view stands for something else are not told apart; they can only add to what is needed.
+/// A view can occur in a statement several times. Then the statement needs what any of the places needs. A common
+/// table expression with the name of a view counts as that view, which can only add to what is needed.
 final class TimeFilters {
     private static final Map<Signal, Set<String>> TIMES = new EnumMap<>(Signal.class);
 
@@ -81,7 +81,7 @@ final class TimeFilters {
     /// A limit for the times of a column.
     ///
     /// @param earliest whether earlier times are not needed; otherwise later ones
-    /// @param constant place of the limit's value in [#constants]
+    /// @param constant index of the limit's value in [#constants]
     private record Limit(String column, boolean earliest, int constant) {}
 
     /// A table in a statement that has the name of a view.
@@ -121,19 +121,19 @@ final class TimeFilters {
         return needed;
     }
 
-    /// @param found limits of the tables in the surrounding SELECT
+    /// @param found the limits of the tables in the `select` around the value
     private void walk(@Nullable Object value, Map<Node, List<Limit>> found) {
         switch (value) {
             case Node node -> {
-                Map<Node, List<Limit>> its = found;
+                Map<Node, List<Limit>> inside = found;
                 if (node.text("type").equals("SELECT_NODE")) {
-                    its = limits(node);
+                    inside = limits(node);
                 } else if (node.text("type").equals("BASE_TABLE")) {
                     List<Limit> limits = found.getOrDefault(node, List.of());
                     signal(node).ifPresent(signal -> places.add(new Place(signal, limits)));
                 }
                 for (Object member : node.values()) {
-                    walk(member, its);
+                    walk(member, inside);
                 }
             }
             case List<?> list -> list.forEach(item -> walk(item, found));
@@ -149,7 +149,7 @@ final class TimeFilters {
     }
 
     private Map<Node, List<Limit>> limits(Node select) {
-        Map<Node, List<Limit>> limits = new IdentityHashMap<>();
+        IdentityHashMap<Node, List<Limit>> limits = new IdentityHashMap<>();
         if (select.get("sample") == null) {
             addTables(select.node("from_table"), limits);
         }

@@ -84,6 +84,28 @@ class QueryIdsTest {
                 "concat(trace_id, '-', span_id) = '" + TRACE + "-" + SPAN + "'",
                 "trace_id || span_id || '' = '" + TRACE + SPAN + "'",
                 "coalesce(span_id, 'none') = '" + SPAN + "'",
+                "coalesce(trace_id, '') = unhex('" + TRACE + "')",
+                "coalesce(trace_id, 'none') = unhex('" + TRACE + "')",
+                "ifnull(trace_id, 'none') in ('none', 'C4D5E6F708192A3')",
+                "nullif(coalesce(span_id, '-'), 'abc12') is null",
+                "octet_length(coalesce(trace_id, '')) = 16 and span_id = 'abc12'",
+                "octet_length(if(true, trace_id, 'none')) = 16 and span_id = 'abc12'",
+                "case when true then span_id else 'none' end::blob = unhex('" + SPAN + "')",
+                "coalesce(span_id, unhex('00'), 'none') = 'abc12'",
+                "list_contains([span_id, 'none'], unhex('" + SPAN + "'))",
+                "[span_id] = ['abc12']",
+                "unhex('" + SPAN + "') in (select coalesce(span_id, 'none'))",
+                "exists (select span_id intersect select 'abc12')",
+                "exists (from (select 'none' as id union select span_id) where id = 'abc12')",
+                "exists (from (select 1 as n, '-' as id union by name select span_id as id) where id = 'abc12')",
+                "if(false, trace_id, span_id) = '" + SPAN + "'",
+                "list_has_any([span_id], ['abc12'])",
+                "[span_id, 'none'] @> [unhex('" + SPAN + "')]",
+                "try(span_id) = 'abc12'",
+                "try(span_id = 'xyz' or span_id = 'abc12')",
+                "trace_id[9:16] = '" + SHORT + "'",
+                "span_id || unhex('00') = '" + SPAN + "00'",
+                "length(span_id) = 16 and columns('^span_id$') = 'abc12'",
                 "array_to_string([span_id], ',') = '" + SPAN + "'",
                 "lower(hex(span_id)) = '" + SPAN + "' and octet_length(span_id) = 8"
             })
@@ -116,6 +138,20 @@ class QueryIdsTest {
                 "select 1 from (select unnest(exemplars, recursive := true) from metrics) where trace_id = 'xyz'")) {
             assertThatThrownBy(() -> storage.json(sql)).hasMessageContaining("'xyz' is not an id");
         }
+    }
+
+    @Test
+    void idsCanBeAggregatedAndPivoted() throws QueryFailedException {
+        assertThat(storage.json("select string_agg(distinct span_id, ' ' order by span_id) from logs"))
+                .contains(SPAN + " ffffffffffffffff");
+        assertThat(storage.json("pivot logs on span_id in ('abc12') using count(*) group by tenant"))
+                .contains("\"abc12\":1");
+    }
+
+    @Test
+    void aUnionKeepsTheNameOfItsColumnAndTheLengthOfItsIds() throws QueryFailedException {
+        assertThat(storage.json("select coalesce(span_id, '-') as \"Id\" from logs union select trace_id from logs"))
+                .contains("{\"Id\":\"" + SPAN + "\"}", "{\"Id\":\"" + TRACE + "\"}");
     }
 
     @Test

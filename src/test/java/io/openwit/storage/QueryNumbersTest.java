@@ -113,6 +113,9 @@ class QueryNumbersTest {
             logs.attributes['n'] = 0 | 0
             element_at(attributes, 'n')[1] = 0 | 0
             coalesce(resource['n'], scope.n, N, '7') = 0 | 0
+            map {'a': N}['a'] = 0 | 0
+            flatten([list_prepend(N, ['1'])])[1] = 0 | 0
+            list_has_any([N], [0, 2.5]) | 0 2.5
             trim(N) = 0 | 0
             body = 0 | 0
             json_extract(try_cast(N as json), '$') = 0 | 0
@@ -147,6 +150,16 @@ class QueryNumbersTest {
                 "select v from (select unnest(map_values(attributes)) as v from logs) where v = 0",
                 "select e.value as v from logs, unnest(map_entries(attributes)) t(e) where e.value = 0",
                 "select v from (select * rename (flags as v) from (select * replace (body as flags) from logs)) where v = 0",
+                "select v from (select attributes.n as v, body as w, time from logs) where columns('v|w') = 0",
+                "select v from (select attributes.n as v, 0 as zero from logs) where columns(*) = 0",
+                "select v from (select attributes.n as v from logs) where 0 in (*columns(*))",
+                "select v from (select trim(columns(['v'])) from (select attributes.n as v from logs)) where v = 0",
+                "select v from (select * like 'v%' from (select attributes.n as v from logs)) where v = 0",
+                "select value as v from (unpivot (select attributes.n from logs) on n) where value = 0",
+                "select v from logs unpivot (v for k in (columns('^body'))) where v = 0",
+                "select v from logs unpivot ((w, v) for k in ((flags, body))) where v = 0",
+                "select \"30_b\" as v from (pivot logs on flags in (30) using first(body) b group by time) where v = 0",
+                "select list_aggregate([attributes.n], 'first') as v from logs where v = 0",
                 "select a.body as v from logs a, (select 1 as body) b where a.body = 0 and b.body = 1",
                 "select body as v from logs l where exists (from range(2) where l.attributes.n = range)"
             })

@@ -168,6 +168,18 @@ class QueryTimesTest {
                 .hasMessageContaining("'" + zone + "'");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"2026-02-30 10:00:00Z", "2026-07-01 10:00:00 Europe/Nowhere", "2026-07-01 10:00:00+25:00"})
+    void aBadTimeIsNullWhereTheQueryOnlyTries(String time) throws QueryFailedException {
+        for (String attempt : List.of(
+                "try_cast(TEXT as timestamp)", "try_cast(TEXT as timestamptz)", "try_cast(TEXT as date)",
+                "try_cast([TEXT] as timestamp[])[1]", "try(timestamp TEXT)", "try(event_time > TEXT)")) {
+            String sql = "select count(" + attempt.replace("TEXT", "'" + time + "'") + ") from logs";
+
+            assertThat(storage.number(sql)).as(attempt).isZero();
+        }
+    }
+
     @Test
     void localTimesFollowSummerTimeAndComeBack() throws QueryFailedException {
         String past = " from logs where event_time < '2026-08-01' order by event_time";

@@ -373,18 +373,21 @@ class SqlGuardTest {
         }
     }
 
-    /// The counters tell how many queries all tenants run. The parser would take a text of any length.
+    /// The engine's own counters would tell how many queries all tenants run.
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "current_query_id()",
-                "current_connection_id()",
-                "current_transaction_id()",
-                "txid_current()",
-                "json_serialize_sql('select 1')"
-            })
-    void theEnginesCountersAndParserAreRefused(String call) {
-        assertThatThrownBy(() -> storage.json("select " + call, ACME)).hasMessageContaining("is not supported");
+    @ValueSource(strings = {"current_query_id", "current_connection_id", "current_transaction_id", "txid_current"})
+    void aCounterShowsOnlyTheStartOfTheQuery(String counter) throws QueryFailedException {
+        assertThat(storage.json("select " + counter + "() = epoch_us(now()) as same", ACME)).contains("true");
+    }
+
+    /// A longer text could overflow the parser's stack, or fill the memory with its tree.
+    @Test
+    void theParserTakesOnlyShortLiterals() throws QueryFailedException {
+        assertThat(storage.json("select json_serialize_sql('select 1', skip_null := true)", ACME)).contains("SELECT");
+        for (String text : List.of("body", "'select ' || '1'", "'" + " ".repeat(257) + "'")) {
+            assertThatThrownBy(() -> storage.json("select json_serialize_sql(" + text + ") from logs", ACME))
+                    .hasMessageContaining("takes only literals");
+        }
     }
 
     @Test

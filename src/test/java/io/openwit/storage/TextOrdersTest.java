@@ -61,7 +61,7 @@ class TextOrdersTest {
     void aJoinThatCouldRoundATextComesWithAWarning(String join, boolean isWarned) throws Exception {
         Answer answer = answer("select 1 from (select '0.3' as n) a " + join);
 
-        assertThat(answer.warnings).isEqualTo(isWarned ? List.of(SqlStatement.MIXED_JOIN) : List.of());
+        assertThat(answer.warnings).hasSize(isWarned ? 1 : 0).allMatch(text -> text.contains("on a.n = b.n"));
     }
 
     /// Queries that order the attribute `KEY`.
@@ -74,6 +74,15 @@ class TextOrdersTest {
                 "select arg_max(body, attributes['KEY']) from logs",
                 "select list(body order by attributes['KEY']) from logs",
                 "select list_sort(list(attributes['KEY'])) from logs",
+                "select list_aggregate(list(attributes['KEY']), 'MAX') from logs",
+                "select list_min([attributes['KEY'], '50']) from logs",
+                "select body from logs order by [attributes['KEY']]",
+                "select max((attributes['KEY'], 1)) from logs",
+                "select max({'v': attributes['KEY']}) from logs",
+                "select list_filter(list(attributes['KEY']), lambda x: x > '50') from logs",
+                "select [[least(x, y) for y in ['5']] for x in [attributes['KEY']]] from logs",
+                "select max(columns('v')) from (select attributes['KEY'] as v, body from logs)",
+                "select max(value) from (unpivot (select attributes['KEY'] as v from logs) on v)",
                 "select body from logs order by attributes['KEY'] desc limit 1",
                 "select * from logs order by time::date, attributes['KEY']",
                 "select attributes['KEY'] as body from logs order by body",
@@ -107,7 +116,7 @@ class TextOrdersTest {
     @ParameterizedTest
     @MethodSource("orders")
     void onlyTextsThatAreAllNumbersGiveAWarning(String sql) throws Exception {
-        assertThat(answer(sql.replace("KEY", "ms")).warnings).singleElement().asString().contains("write number(");
+        assertThat(answer(sql.replace("KEY", "ms")).warnings).singleElement().asString().contains("are numbers");
         assertThat(answer(sql.replace("KEY", "mixed")).warnings).isEmpty();
     }
 
@@ -140,6 +149,32 @@ class TextOrdersTest {
             assertThat(SqlStatement.read(engine, sql).orders().count()).isZero();
         }
         assertThat(answer(sql).warnings).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', value = {
+        "max(if(attributes.ms > 5, '1', '0')) | number(\"if\"((attributes.ms > 5), '1', '0'))",
+        "list_max(list(attributes.ms)) | [number(x) for x in list(attributes.ms)]"
+    })
+    void theAdviceUsesTheWordsOfTheQuery(String item, String advice) throws Exception {
+        assertThat(answer("select " + item + " from logs").warnings)
+                .singleElement()
+                .asString()
+                .contains("write " + advice)
+                .doesNotContain("openwit");
+    }
+
+    @Test
+    void aComparisonOfColumnsOfSeveralTypesComesWithAWarning() throws Exception {
+        assertThat(answer("select 1 from logs where columns('trace_id|body') = 'abc'").warnings)
+                .containsExactly(SqlComparisons.MIXED_COLUMNS);
+        assertThat(answer("select 1 from logs where columns(['trace_id']) = 'abc'").warnings).isEmpty();
+    }
+
+    @Test
+    void anIntersectionOfTextsAndNumbersComesWithAWarning() throws Exception {
+        assertThat(answer("select '200.0' intersect select 200").warnings).containsExactly(SqlRewriter.MIXED_SETS);
+        assertThat(answer("select 'all' union select 200").warnings).isEmpty();
     }
 
     @Test
