@@ -16,6 +16,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.api.lowlevel.Parse;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
@@ -49,6 +53,7 @@ public final class YamlReader {
         Optional<Node> root;
         try {
             LoadSettings settings = LoadSettings.builder().setUseMarks(true).build();
+            checkDepth(new Parse(settings).parseString(text));
             root = new Compose(settings).composeString(text);
         } catch (MarkedYamlEngineException e) {
             throw new YamlException(
@@ -59,6 +64,19 @@ public final class YamlReader {
         }
         YamlReader reader = new YamlReader(environment);
         return root.isPresent() ? reader.value(root.get(), 0) : new Empty(1);
+    }
+
+    /// The library composes nodes by recursion, so the depth is checked before, on the flat list of events.
+    private static void checkDepth(Iterable<Event> events) throws YamlException {
+        int depth = 0;
+        for (Event event : events) {
+            if (event instanceof CollectionEndEvent) {
+                depth--;
+            } else if (event instanceof CollectionStartEvent && depth++ > MAX_DEPTH) {
+                int line = event.getStartMark().map(mark -> mark.getLine() + 1).orElse(0);
+                throw new YamlException(line, "more than " + MAX_DEPTH + " levels");
+            }
+        }
     }
 
     private YamlValue value(Node node, int depth) throws YamlException {

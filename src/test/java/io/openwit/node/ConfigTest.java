@@ -244,6 +244,13 @@ class ConfigTest {
     }
 
     @Test
+    void aDocumentThatIsNestedTooDeeplyIsRefusedWithItsLine() {
+        assertThatThrownBy(() -> read("node.id: a\nb: " + "[".repeat(50_000)))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContainingAll(":2", "levels");
+    }
+
+    @Test
     void aPropertyOfTheKafkaClientThatOpenWitSetsIsNamedWithWhatToDoInstead() {
         assertThat(mistakesOfSets(
                         "ingestion.sources.kafka.enabled=true",
