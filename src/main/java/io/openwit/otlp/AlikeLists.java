@@ -1,6 +1,6 @@
 package io.openwit.otlp;
 
-/// A group of attribute lists that have the same keys. The arrays of [AttributeLists] hold their values position by
+/// A group of attribute lists that have the same keys. The arrays of [ListValues] hold their values position by
 /// position, because values at the same position usually have the same type. Reused.
 ///
 /// ```
@@ -9,7 +9,7 @@ package io.openwit.otlp;
 final class AlikeLists {
     KeyList keys;
 
-    /// The group's list numbers are `members[membersAt]` to `members[membersAt + size - 1]` of [AttributeLists].
+    /// The group's list numbers are `members[membersAt]` to `members[membersAt + size - 1]` of [ListValues].
     int membersAt;
 
     int size;

@@ -70,7 +70,7 @@ final class HashedValues {
 
     /// Returns the hash of a value's text, as it would be stored without the rule.
     ///
-    /// @param letter with `content`: the value, as in [AttributeLists]; it is not unset
+    /// @param letter with `content`: the value, as in [ListValues]; it is not unset
     /// @param texts holds the JSON of nested values; also used as scratch space
     /// @return [#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
     byte[] of(byte letter, long content, Bytes texts) {

@@ -76,7 +76,7 @@ final class KeyList {
 
     private int typesNumber = UNKNOWN;
 
-    /// Used by [AttributeLists]: the last list that probably has these keys, and the round in which it was found.
+    /// Used by [ListReader]: the last list that probably has these keys, and the round in which it was found.
     long round;
 
     int last;

@@ -58,7 +58,7 @@ final class RowJudge {
     /// Judges the lists of a group. The number of a list is the position of its row in the block.
     ///
     /// @param members list numbers; those of the group are next to each other
-    /// @param letters with `contents`: the values, as in [AttributeLists]
+    /// @param letters with `contents`: the values, as in [ListValues]
     void see(AlikeLists group, int[] members, byte[] letters, long[] contents) {
         if (isPaused || group.size == 0) {
             return;
