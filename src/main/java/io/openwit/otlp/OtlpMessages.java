@@ -284,6 +284,9 @@ public final class OtlpMessages {
             .one(10, "spanId", HEX)
             .one(12, "eventName", STRING);
 
+    static final MessageType STATUS =
+            new MessageType().one(2, "message", STRING).one(3, "code", OtlpEnums.STATUS_CODE);
+
     private static final MessageType SPAN = new MessageType()
             .one(1, "traceId", HEX)
             .one(2, "spanId", HEX)
@@ -316,7 +319,7 @@ public final class OtlpMessages {
                             .one(5, "droppedAttributesCount", UINT32)
                             .one(6, "flags", FIXED32))
             .one(14, "droppedLinksCount", UINT32)
-            .one(15, "status", new MessageType().one(2, "message", STRING).one(3, "code", OtlpEnums.STATUS_CODE));
+            .one(15, "status", STATUS);
 
     private static final MessageType EXEMPLAR = new MessageType()
             .many(7, "filteredAttributes", KEY_VALUE)

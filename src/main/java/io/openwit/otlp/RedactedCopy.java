@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// Copies parts of a request without the values that the operator's rules keep out of storage: it leaves out
 /// dropped attributes, and replaces hashed values by their hash. Everything else stays as received. Not thread-safe.
 final class RedactedCopy {
+    /// Tag of the message in the status of a span.
+    private static final int STATUS_MESSAGE = 18;
+
     /// Reads values as the reader of the request did. Its fingerprints are not used.
     private final RowState row;
 
@@ -81,6 +84,10 @@ final class RedactedCopy {
         int tag = Wire.tag(head);
         MessageType message = isNeeded() ? messageOf(type, tag) : null;
         Verdict ofBody = row.rules.secrets().insideBody();
+        if (type == OtlpMessages.STATUS && tag == STATUS_MESSAGE && row.rules.secrets().reachesIntoValues()) {
+            values.text(tag, wire.slice(Wire.behind(head), end), Secrets.KEPT, out);
+            return;
+        }
         if (message == null || (message == OtlpMessages.ANY_VALUE && ofBody == null)) {
             out.put(wire.bytes(), from, end - from);
             return;

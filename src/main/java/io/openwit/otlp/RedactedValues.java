@@ -66,7 +66,7 @@ final class RedactedValues {
         out.putVarint(Integer.toUnsignedLong(tag));
         int start = out.openShort();
         switch (values.letter) {
-            case 's' -> text(content, owner, out);
+            case 's' -> text(STRING, content, owner, out);
             case 'x' -> sized(BYTES, wire.bytes(), content, out);
             case 'a' -> elements(ARRAY, content, owner, depth + 1, out);
             case 'k' -> elements(KVLIST, content, owner, depth + 1, out);
@@ -83,12 +83,13 @@ final class RedactedValues {
         out.closeShort(start);
     }
 
-    private void text(long content, Verdict owner, ByteSink out) throws MalformedRequestException {
+    /// Writes a field with a string.
+    void text(int tag, long content, Verdict owner, ByteSink out) throws MalformedRequestException {
         Bytes redacted = row.redacted(content, owner, ByteSink.MAX_BYTES);
         if (redacted == null) {
-            sized(STRING, wire.bytes(), content, out);
+            sized(tag, wire.bytes(), content, out);
         } else {
-            sized(STRING, redacted.array(), Slice.of(0, redacted.size()), out);
+            sized(tag, redacted.array(), Slice.of(0, redacted.size()), out);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.otlp;
 
+import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Column;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
@@ -384,7 +385,7 @@ final class SpanReader implements RowReader {
         out.startTime.appendTimes(start, 0, count);
         out.endTime.appendTimes(finish, 0, count);
         out.statusCode.append(statusCode, 0, statuses & all, count);
-        out.statusMessage.append(bytes, statusMessage, 0, row.texts(statusMessage, 0, count), count);
+        storeStatusMessages(out, count);
         for (int i = 0; i < count; i++) {
             droppedAttributes[i] += attributes.dropped(i);
         }
@@ -395,6 +396,23 @@ final class SpanReader implements RowReader {
         out.links.list.append(linksEnd, all, count);
         if (out.mendedTexts() != mendedBefore) {
             noteMended(count);
+        }
+    }
+
+    /// SDKs copy the message of an exception into the status, so it is searched for secrets like an attribute.
+    private void storeStatusMessages(SpanColumns out, int count) {
+        if (!row.rules.secrets().reachesIntoValues()) {
+            out.statusMessage.append(wire.bytes(), statusMessage, 0, row.texts(statusMessage, 0, count), count);
+            return;
+        }
+        for (int i = 0; i < count; i++) {
+            Bytes redacted = row.redacted(statusMessage[i], Secrets.KEPT, row.maxValueBytes());
+            if (redacted == null) {
+                out.statusMessage.append(wire.bytes(), statusMessage, i, row.texts(statusMessage, i, 1), 1);
+            } else {
+                out.statusMessage.append(redacted.array(), 0, row.kept(redacted));
+                rows.mend(i, redacted.size() > row.maxValueBytes() ? MendReason.TRUNCATED.bit() : 0);
+            }
         }
     }
 

@@ -173,12 +173,16 @@ class SecretsTest {
                 + "{'key':'b','value':{'stringValue':'{\\'pin\\':\\'tulip\\'}'}}]";
         String ids = "'traceId':'" + "12".repeat(16) + "','spanId':'" + "34".repeat(8) + "',";
         String request = ("{'resourceSpans':[{'resource':{%1$s},'scopeSpans':[{'scope':{%1$s},'spans':[{%2$s'name':'s',"
+                + "'status':{'message':'400 {\\'pin\\':\\'tulip\\'}'},"
                 + "'startTimeUnixNano':%3$d,'endTimeUnixNano':%3$d,%1$s,'events':[{%1$s}],'links':[{%2$s%1$s}]}]}]}]}")
                 .formatted(list, ids, DoorFixture.TIME);
 
         export(Signal.TRACES, Encoding.JSON, json(request).getBytes(UTF_8));
 
-        assertThat(rows(Signal.TRACES).toString()).contains("b={}").doesNotContain(SECRET);
+        assertThat(rows(Signal.TRACES).toString()).contains("b={}", "400 {}").doesNotContain(SECRET);
+        assertThat(new String(door.gateway.redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
+                .contains("400 {}")
+                .doesNotContain(SECRET);
     }
 
     @Test
