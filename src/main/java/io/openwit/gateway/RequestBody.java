@@ -29,6 +29,10 @@ public final class RequestBody implements AutoCloseable {
     private byte[] array = NONE;
     private int length;
     private long takenBytes;
+
+    /// Permits beyond those of the array; see [#cover].
+    private long extraBytes;
+
     private boolean closed;
 
     /// The caller has taken the permit for the request.
@@ -110,7 +114,7 @@ public final class RequestBody implements AutoCloseable {
         }
         closed = true;
         releaseArray();
-        permits.giveBytes(tenant, takenBytes);
+        permits.giveBytes(tenant, takenBytes + extraBytes);
         takenBytes = 0;
         permits.giveRequest(tenant);
     }
@@ -124,6 +128,20 @@ public final class RequestBody implements AutoCloseable {
             permits.giveBytes(tenant, takenBytes - length);
             takenBytes = length;
         }
+    }
+
+    /// Takes permits until [#close] for data that is made from the request, as far as it is larger than the request.
+    ///
+    /// @throws BodyRefusedException *Throttled* if there is no room
+    void cover(long bytes) throws BodyRefusedException {
+        long more = bytes - length - extraBytes;
+        if (more <= 0) {
+            return;
+        }
+        if (!permits.takeBytes(tenant, more, takenBytes + extraBytes)) {
+            throw refused("overload", permits.throttled("the buffer for requests is full"));
+        }
+        extraBytes += more;
     }
 
     private void refuseBeyondLimit(long bytes) throws BodyRefusedException {

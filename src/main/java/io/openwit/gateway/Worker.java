@@ -52,6 +52,9 @@ final class Worker implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(Worker.class.getName());
 
+    /// A copy of rejected rows takes this fraction of the buffer for requests at most, so that it can get its permits.
+    private static final int REJECTED_SHARE = 8;
+
     private final GatewayConfig config;
     private final Supplier<Routes> routes;
     private final Permits permits;
@@ -243,6 +246,9 @@ final class Worker implements Stepper {
             return otherSignal.isEmpty()
                     ? refused(request, Refusal.MALFORMED, e.getMessage())
                     : withoutRows(request, otherSignal);
+        } catch (BodyRefusedException e) {
+            reading.abandon();
+            return e.outcome();
         } catch (NoRoomException e) {
             return withoutRoom(request, e);
         } finally {
@@ -291,11 +297,11 @@ final class Worker implements Stepper {
         return new Accepted(0, 0, 0, explanation);
     }
 
-    /// Copies the rejected rows, because the request's bytes are released after reading. The copy is smaller than the
-    /// request, whose permits stay until it is answered.
-    private void keepRejected(PendingRequest pending, byte[] bytes, int length) {
+    /// Copies the rejected rows, because the request's bytes are released after reading. The copy has permits until
+    /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
+    private void keepRejected(PendingRequest pending, byte[] bytes, int length) throws BodyRefusedException {
         ExportRequest request = pending.request();
-        int maxBytes = rejects.maxBytes(request);
+        int maxBytes = (int) Math.min(rejects.maxBytes(request), config.maxBufferBytes() / REJECTED_SHARE);
         if (maxBytes == 0) {
             return;
         }
@@ -307,14 +313,22 @@ final class Worker implements Stepper {
             byte[] text = request.body().array();
             byte[] copy = rejectedRows.lines(text, result, maxBytes);
             Encoding encoding = isRedacted ? Encoding.NDJSON_REDACTED : Encoding.NDJSON;
-            rows.add(new Rejects.Rows(lines, result.firstReason(), encoding, copy));
+            rows.add(copied(lines, result.firstReason(), encoding, copy));
         }
         if (result.rejected() > lines) {
             Encoding encoding = isRedacted ? Encoding.PROTOBUF_REDACTED : Encoding.PROTOBUF;
             byte[] copy = rejectedRows.request(request.signal(), bytes, 0, length, result, maxBytes);
-            rows.add(new Rejects.Rows(result.rejected() - lines, reasons(), encoding, copy));
+            rows.add(copied(result.rejected() - lines, reasons(), encoding, copy));
         }
+        request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
         pending.rejects(() -> rejects.keep(request, rows));
+    }
+
+    /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.
+    private Rejects.Rows copied(long rejected, String reason, Encoding encoding, byte[] copy) {
+        boolean isPart = copy.length > 0 && rejectedRows.copied() < rejected;
+        String missing = isPart ? " (only " + rejectedRows.copied() + " rows are kept)" : "";
+        return new Rejects.Rows(rejected, reason + missing, encoding, copy);
     }
 
     /// The reasons for which rows were rejected, without those of invalid lines.

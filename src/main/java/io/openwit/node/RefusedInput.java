@@ -24,8 +24,12 @@ final class RefusedInput implements Rejects {
     /// Each of the two kinds may take this fraction of `deadletter.max_bytes`. Refused batches have the other half.
     private static final int SHARE = 4;
 
-    /// Limits the rejected rows that are kept of one request. Rows of Kafka records have no such limit.
+    /// Limits the rejected rows that are kept of one request. Its client is told about all of them.
     private static final int MAX_ROWS_BYTES = 1 << 20;
+
+    /// Limits the rejected rows that are kept of a Kafka record, or of a letter that is sent again. A letter is in the
+    /// heap several times while it is written or read.
+    private static final int MAX_AWAITED_ROWS_BYTES = 16 << 20;
 
     private static final String RECORDS_LOOP = "dead-records";
     private static final String ROWS_LOOP = "dead-rows";
@@ -86,7 +90,7 @@ final class RefusedInput implements Rejects {
     @Override
     public int maxBytes(ExportRequest request) {
         if (isAwaited(request)) {
-            return Integer.MAX_VALUE;
+            return MAX_AWAITED_ROWS_BYTES;
         }
         if (rowsQueue.hasRoom()) {
             return MAX_ROWS_BYTES;

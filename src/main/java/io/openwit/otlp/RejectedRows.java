@@ -51,7 +51,8 @@ public final class RejectedRows {
     /// @return an empty array if no row could be copied
     public byte[] request(Signal signal, byte[] body, int offset, int length, ReadResult result, int maxBytes) {
         this.maxBytes = maxBytes;
-        out = new ByteSink(ByteSink.MAX_BYTES);
+        // The rest of the last row's resource and scope may follow the limit.
+        out = new ByteSink(Math.clamp((long) maxBytes + ReaderLimits.MAX_ROW_BYTES, 1, ByteSink.MAX_BYTES));
         places = result.rejectedRows();
         places.sort();
         rowLevel = signal == Signal.METRICS ? POINT_LEVEL : ROW_LEVEL;
@@ -69,6 +70,11 @@ public final class RejectedRows {
             wire.close();
             out = new ByteSink(1);
         }
+    }
+
+    /// Number of rows in the last result of [#request] or [#lines].
+    public int copied() {
+        return copied;
     }
 
     /// Returns a copy of a well-formed request with all its rows; an empty array if it would exceed `maxBytes`.
@@ -126,23 +132,52 @@ public final class RejectedRows {
                 continue;
             }
             if (level < rowLevel) {
-                out.putTag(Wire.tag(head));
-                int start = out.openMessage();
-                copy(inside(type, Wire.tag(head)), level + 1, Slice.at(inner), at);
-                out.closeMessage(start);
+                copyAround(type, level, Wire.tag(head), inner);
             } else if (places.slice(next) == inner) {
                 next++;
-                int before = out.length();
-                if (before + at - field > maxBytes) {
-                    continue;
-                }
-                redacted.row(type, field, at, out);
-                if (out.length() > maxBytes) {
-                    out.truncate(before); // hashes can be longer than their values
-                } else {
-                    copied++;
-                }
+                copyRow(type, field, at);
             }
+        }
+    }
+
+    /// Copies a resource, scope or metric with its rejected rows. It is left out if none of them fits.
+    private void copyAround(MessageType type, int level, int tag, long content) throws MalformedRequestException {
+        int before = out.length();
+        int copiedBefore = copied;
+        try {
+            out.putTag(tag);
+            int start = out.openMessage();
+            copy(inside(type, tag), level + 1, Slice.at(content), Slice.end(content));
+            out.closeMessage(start);
+        } catch (LargeRequestException e) {
+            if (level == DATA_LEVEL) {
+                throw e; // the other parts of the metric are not complete without this one
+            }
+            copied = copiedBefore;
+            while (next < places.count() && Slice.at(places.slice(next)) <= Slice.end(content)) {
+                next++;
+            }
+        }
+        if (copied == copiedBefore && level != DATA_LEVEL) {
+            out.truncate(before);
+        }
+    }
+
+    /// Copies a row if it fits. Hashes can be longer than their values, so only the copy tells.
+    private void copyRow(MessageType type, int from, int end) throws MalformedRequestException {
+        int before = out.length();
+        boolean fits = before + end - from <= maxBytes;
+        try {
+            if (fits) {
+                redacted.row(type, from, end, out);
+            }
+        } catch (LargeRequestException _) {
+            fits = false;
+        }
+        if (fits && out.length() <= maxBytes) {
+            copied++;
+        } else {
+            out.truncate(before);
         }
     }
 
@@ -165,11 +200,13 @@ public final class RejectedRows {
     public byte[] lines(byte[] text, ReadResult result, int maxBytes) {
         ByteArrayOutputStream copy = new ByteArrayOutputStream();
         Places lines = result.rejectedLines();
+        copied = 0;
         for (int i = 0; i < lines.count(); i++) {
             long line = lines.slice(i);
             if (copy.size() + Slice.length(line) < maxBytes) {
                 redacted.line(text, line, maxBytes - copy.size(), copy);
                 copy.write('\n');
+                copied++;
             }
         }
         return copy.toByteArray();

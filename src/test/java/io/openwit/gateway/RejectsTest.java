@@ -13,6 +13,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.source.DoorFixture;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -71,5 +72,45 @@ class RejectsTest {
         assertThat(kept).extracting(Rejects.Rows::encoding).containsExactly(Encoding.NDJSON, Encoding.PROTOBUF);
         assertThat(kept).extracting(Rejects.Rows::rejected).containsExactly(2L, 1L);
         assertThat(new String(kept.getFirst().value(), UTF_8)).isEqualTo("no json\n[1]\n");
+    }
+
+    @Test
+    void theLimitAlsoHoldsForTheResourcesAroundThemAndTheReasonSaysWhatIsKept() throws Exception {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        for (int i = 0; i < 20; i++) {
+            var resource = request.addResourceLogsBuilder();
+            resource.getResourceBuilder().addAttributesBuilder().setKey("k").getValueBuilder()
+                    .setStringValue("v".repeat(100_000));
+            resource.addScopeLogsBuilder().addLogRecordsBuilder().setTimeUnixNano(-1);
+        }
+
+        export(Encoding.PROTOBUF, request.build().toByteArray());
+
+        assertThat(kept.getFirst().value().length).isLessThanOrEqualTo(1 << 20);
+        assertThat(ExportLogsServiceRequest.parseFrom(kept.getFirst().value()).getResourceLogsList())
+                .isEqualTo(request.build().getResourceLogsList().subList(0, 10));
+        assertThat(kept.getFirst().reason()).contains("only 10 rows are kept");
+    }
+
+    @Test
+    void aCopyThatIsLargerThanItsRequestHoldsPermitsUntilTheAnswer() throws Exception {
+        byte[] lines =
+                "{\"time\":\"1970-01-01T00:00:01Z\",\"a\":1,\"b\":1,\"c\":1,\"d\":1}\n".repeat(1_000).getBytes(UTF_8);
+
+        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "kafka")) {
+            body.write(lines, 0, lines.length);
+            Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(Signal.LOGS));
+            door.gateway.submit(new ExportRequest(caller, Signal.LOGS, Encoding.NDJSON, body, null, "kafka"))
+                    .outcome()
+                    .join();
+
+            assertThat(kept.getFirst().value().length).isGreaterThan(lines.length);
+            assertThat(usedPermits()).isGreaterThanOrEqualTo(kept.getFirst().value().length);
+        }
+        assertThat(usedPermits()).isZero();
+    }
+
+    private double usedPermits() {
+        return door.telemetry.metrics().memoryPermitsBytes.labelValues("used").get();
     }
 }
