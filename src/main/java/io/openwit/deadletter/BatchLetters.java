@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// DATA_DIR/deadletter/
 ///   n1-5e0f93aa-3-8192.arrows   the rows, as an Arrow stream
 ///   n1-5e0f93aa-3-8192.txt      the note, with one line per field; written last, so that it marks a complete letter
+///   n1-5e0f93aa-3-8192.tmp      empty; exists while the letter is written or deleted. Without it, rows that have no
+///                               note are damage, and not the remains of a crash
 /// ```
 ///
 /// Alarm `dead-letters` is active while there are any. If a note is damaged, the tenant of the rows is unknown. Such a
@@ -39,6 +41,7 @@ public final class BatchLetters implements PacedScrub.Check {
     private static final String ALARM = "dead-letters";
     private static final String NOTE = ".txt";
     private static final String ROWS = ".arrows";
+    private static final String CHANGING = Disk.DRAFT_SUFFIX;
     private static final int MAX_NOTE_BYTES = 16 << 10;
 
     /// Maximum number of characters of a damaged note that the alarm quotes.
@@ -92,8 +95,19 @@ public final class BatchLetters implements PacedScrub.Check {
         }
         for (String name : names) {
             String batch = name.endsWith(ROWS) ? name.substring(0, name.length() - ROWS.length()) : "";
-            if (name.endsWith(Disk.DRAFT_SUFFIX) || !batch.isEmpty() && !names.contains(batch + NOTE)) {
-                disk.delete(directory.resolve(name)); // its batch is still in the WAL
+            if (batch.isEmpty() || names.contains(batch + NOTE)) {
+                continue;
+            }
+            if (names.contains(batch + CHANGING)) {
+                disk.delete(directory.resolve(name)); // its batch is still in the WAL, or storage has it
+                disk.syncDirectory(directory);
+            } else {
+                learnDamaged(directory.resolve(batch + NOTE), "", "it is missing");
+            }
+        }
+        for (String name : names) {
+            if (name.endsWith(Disk.DRAFT_SUFFIX)) {
+                disk.delete(directory.resolve(name));
             }
         }
         sayWhatIsThere();
@@ -195,14 +209,21 @@ public final class BatchLetters implements PacedScrub.Check {
         }
         BatchLetter kept = letter.of(bytes, (int) checksum.getValue());
         disk.createDirectories(directory);
+        beginChange(kept.batch());
         disk.replace(path(kept.batch(), ROWS), rows);
         disk.replace(path(kept.batch(), NOTE), ByteBuffer.wrap(kept.note().getBytes(UTF_8)));
+        disk.delete(path(kept.batch(), CHANGING));
         forget(kept.batch());
         letters.put(kept.batch(), kept);
         usedBytes += room(bytes);
         telemetry.metrics().deadLetters.labelValues("handoff", kept.stage()).inc();
         sayWhatIsThere();
         return true;
+    }
+
+    private void beginChange(BatchId batch) throws IOException {
+        disk.create(path(batch, CHANGING)).close();
+        disk.syncDirectory(directory);
     }
 
     private Path path(BatchId batch, String suffix) {
@@ -339,9 +360,11 @@ public final class BatchLetters implements PacedScrub.Check {
         if (!has(batch)) {
             return false;
         }
+        beginChange(batch);
         disk.delete(path(batch, NOTE));
         disk.delete(path(batch, ROWS));
         disk.syncDirectory(directory);
+        disk.delete(path(batch, CHANGING));
         forget(batch);
         sayWhatIsThere();
         return true;

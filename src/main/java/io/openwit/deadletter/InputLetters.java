@@ -36,14 +36,15 @@ import org.jspecify.annotations.Nullable;
 /// ([LetterLine]). A file is deleted when all of its letters are done. An operator may move files away at any time. A
 /// line without a line break was cut off by a crash and is ignored: its sender was never told that it was stored.
 ///
-/// A damaged letter is kept but never sent, and alarm `dead-letters-damaged` names its file.
+/// A damaged letter is kept but never sent, and alarm `dead-letters-damaged` names its file. A file that becomes
+/// shorter while the node runs gets a line break at its end, so that its last line counts as damaged after a start too.
 public final class InputLetters implements PacedScrub.Check {
     private static final long FILE_BYTES = 1 << 20;
 
     /// A file counts as at least this many bytes, which also limits the number of files.
     private static final long MIN_BYTES = 4 << 10;
 
-    private static final String WRONG_CHECKSUM = "the checksum is wrong";
+    private static final String WRONG_CHECKSUM = "the line is cut off, or its checksum is wrong";
     private static final Pattern ID = Pattern.compile("([a-z]+)-(\\d{1,18})-(\\d{1,9})");
 
     private final Disk disk;
@@ -188,7 +189,7 @@ public final class InputLetters implements PacedScrub.Check {
 
     private void append(List<ByteBuffer> lines, boolean force) throws IOException {
         long bytes = lines.stream().mapToLong(ByteBuffer::remaining).sum();
-        boolean goesOn = files.getOrDefault(current, FILE_BYTES) < FILE_BYTES;
+        boolean goesOn = files.getOrDefault(current, FILE_BYTES) < FILE_BYTES && checkLength(current);
         long number = goesOn ? current : ++highest;
         long end = files.getOrDefault(number, 0L);
         // If the write fails, the end of the file is unknown, so nothing more is appended to it.
@@ -206,6 +207,29 @@ public final class InputLetters implements PacedScrub.Check {
         }
         files.put(number, end + bytes);
         current = number;
+    }
+
+    /// Compares a file with its known length, and ends it with a damaged line if it has become shorter.
+    ///
+    /// @return whether the length is unchanged
+    private boolean checkLength(long number) throws IOException {
+        long size;
+        try (DiskFile file = disk.openForReading(path(number))) {
+            size = file.size();
+        }
+        long known = files.getOrDefault(number, size);
+        if (size == known) {
+            return true;
+        }
+        if (size < known) {
+            try (DiskFile file = disk.open(path(number))) {
+                file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {'\n'})}, 1, size++);
+                file.force();
+            }
+        }
+        files.put(number, size);
+        current = number == current ? 0 : current;
+        return false;
     }
 
     @Override
@@ -294,6 +318,7 @@ public final class InputLetters implements PacedScrub.Check {
         if (!disk.exists(path(number))) {
             return new byte[0];
         }
+        checkLength(number);
         try (DiskFile file = disk.openForReading(path(number))) {
             ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
             file.read(text, 0);

@@ -80,13 +80,14 @@ class BatchLettersTest {
     }
 
     @Test
-    void aLetterWithoutItsNoteIsNone() throws IOException {
+    void aLetterThatWasNotFinishedIsNone() throws IOException {
         disk.failWrites(name -> name.endsWith(".arrows.tmp"));
         assertThatThrownBy(() -> open().keep(letter(1, "x"), rows(10))).isInstanceOf(IOException.class);
+        disk.failWrites(name -> name.endsWith(".txt.tmp"));
+        assertThatThrownBy(() -> open().keep(letter(2, "x"), rows(10))).isInstanceOf(IOException.class);
         disk.failWrites(_ -> false);
-        open().keep(letter(2, "x"), rows(10));
         Path dir = root.resolve("deadletter");
-        Files.delete(dir.resolve("n1-5e0f93aa-3-2.txt"));
+        assertThat(dir.resolve("n1-5e0f93aa-3-2.arrows")).exists();
         for (String unfinished : List.of("n1-5e0f93aa-3-3.arrows.tmp", "n1-5e0f93aa-3-3.txt.tmp", "letter.tmp")) {
             Files.write(dir.resolve(unfinished), new byte[10]);
         }
@@ -193,5 +194,19 @@ class BatchLettersTest {
         open().keep(letter(1, "🚀 refused ".repeat(10_000)), rows(10));
 
         assertThat(open().all()).singleElement().extracting(BatchLetter::reason).asString().startsWith("🚀 refused");
+    }
+
+    @Test
+    void rowsWhoseNoteIsLostAreKeptWithAnAlarm() throws IOException {
+        open().keep(letter(1, "x"), rows(10));
+        Path note = root.resolve("deadletter/n1-5e0f93aa-3-1.txt");
+        Files.delete(note);
+
+        BatchLetters after = open();
+
+        assertThat(root.resolve("deadletter/n1-5e0f93aa-3-1.arrows")).hasBinaryContent(rows(10).array());
+        assertThat(telemetry.alarms().standing().get("dead-letters-damaged")).contains(note.toString(), "missing");
+        assertThat(after.remove(letter(1, "x").batch())).isTrue();
+        assertThat(root.resolve("deadletter")).isEmptyDirectory();
     }
 }

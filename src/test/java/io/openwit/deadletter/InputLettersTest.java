@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -238,6 +239,31 @@ class InputLettersTest {
 
         assertThat(offsets(all(open()))).containsExactly(1L);
         assertThat(damage()).isEmpty();
+    }
+
+    @Test
+    void aFileThatLosesItsEndWhileTheNodeRunsIsAnAlarmAlsoAfterAStart() throws IOException {
+        int line = letter(0, new byte[10]).line().length;
+        for (int left : new int[] {0, 50, line, line + 50}) {
+            InputLetters letters = open();
+            letters.keep(letter(0, new byte[10]));
+            letters.keep(letter(2, new byte[10]));
+            Path file = root.resolve("deadletter/records-000001.jsonl");
+            byte[] cut = Arrays.copyOf(Files.readAllBytes(file), left);
+            Files.write(file, cut);
+
+            letters.keep(letter(4, new byte[10]));
+            letters.checkNext();
+            assertThat(damage()).as("%d bytes left", left).contains(file.toString());
+
+            InputLetters started = open();
+            assertThat(damage()).contains(file.toString());
+            assertThat(Arrays.copyOf(Files.readAllBytes(file), left)).isEqualTo(cut);
+            List<Kept> later = started.read(2, true);
+            assertThat(offsets(later)).containsExactly(4L);
+            started.remove(later);
+            Files.delete(file);
+        }
     }
 
     private String damage() {
