@@ -1,5 +1,7 @@
 package io.openwit.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.UniqueRows;
@@ -349,6 +351,7 @@ public final class Archive implements Stepper, AutoCloseable {
         disk.createDirectories(config.dir());
         Path path = config.dir().resolve(STATE);
         PositionFile file = PositionFile.open(disk, path);
+        boolean isRebuilt = false;
         try {
             if (file.damaged()) {
                 damaged(path + " cannot be read; the archive continues in new files and may contain some batches twice,"
@@ -364,12 +367,17 @@ public final class Archive implements Stepper, AutoCloseable {
             if (date != null) {
                 compaction.dayGoesOn(date);
                 day = ArchiveDay.open(config, disk, date, note.catalogueBytes(), last, failures == 0, this::damaged);
+                isRebuilt = note.catalogueBytes() > 0 && day.catalogueBytes() != note.catalogueBytes();
             }
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
         }
         state = file;
+        if (isRebuilt) {
+            // The note still has the length of the old catalogue, by which the new one would be judged.
+            noteForced(requireNonNull(day));
+        }
         notePastDays();
     }
 
@@ -529,16 +537,20 @@ public final class Archive implements Stepper, AutoCloseable {
         }
     }
 
+    /// Writes the note to both slots of the file. If one slot were damaged later, an older note in the other would make
+    /// recovery truncate batches that the WAL does not deliver again.
+    private void noteForced(ArchiveDay open) throws IOException {
+        note(open.date(), open.catalogueBytes());
+        note(open.date(), open.catalogueBytes());
+    }
+
     private void commit() throws IOException {
         ArchiveDay open = day;
         if (open != null) {
             open.force();
             sureLast = last;
             gaps.forced();
-            // Both slots of the file get the note before the follower advances. If one slot were damaged later, an older
-            // note in the other would make recovery truncate batches that the WAL does not deliver again.
-            note(open.date(), open.catalogueBytes());
-            note(open.date(), open.catalogueBytes());
+            noteForced(open);
         }
         if (readTo.compareTo(advanced) > 0) {
             advanced = readTo;

@@ -213,8 +213,8 @@ final class ArchiveCompaction implements Closeable {
         }
         Path path = dir.resolve(CatalogueFormat.NAME);
         DayCatalogue.Read read = DayCatalogue.read(disk, path, DayCatalogue.SUMS);
-        if (!read.whole()) {
-            if (read.tornMerge(disk, dir)) {
+        if (!read.whole() || read.catalogue().isCutShort(disk, dir)) {
+            if (!read.whole() && read.tornMerge(disk, dir)) {
                 LOG.info("archive catalogue truncated after its last valid entry: file=" + path + " from="
                         + read.fileBytes() + " to=" + read.wholeBytes());
                 try (DiskFile catalogue = disk.open(path)) {
@@ -242,7 +242,7 @@ final class ArchiveCompaction implements Closeable {
             for (String name : disk.list(folder)) {
                 StreamName stream = StreamName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
-                if (unknown || name.endsWith(DRAFT_SUFFIX)) {
+                if (unknown && !UnlistedBytes.isNoted(disk, folder.resolve(name)) || name.endsWith(DRAFT_SUFFIX)) {
                     remove(folder.resolve(name));
                 }
             }

@@ -43,6 +43,10 @@ import org.jspecify.annotations.Nullable;
 /// have been forced. At a start, data beyond the last forced length of the catalogue is truncated, and writing
 /// continues from there.
 ///
+/// An operator may delete, truncate or replace a file that is open. So each file's length is checked by its name before
+/// the first write after a force, and again at the force. A difference is an [IOException], after which recovery
+/// reports the damage and the batches are read from the WAL again.
+///
 /// Owned by the archive's thread. After an [IOException] the object is unusable: close it and open the day again.
 final class ArchiveDay implements Closeable {
     /// The end-of-stream marker of an Arrow stream. Source: Arrow columnar format, "IPC Streaming Format".
@@ -220,12 +224,23 @@ final class ArchiveDay implements Closeable {
             }
         }
         if (entries.position() > 0) {
+            Path path = dir.resolve(CatalogueFormat.NAME);
+            checkLength(path, catalogueBytes);
             entries.flip();
             int length = entries.remaining();
             catalogue.write(new ByteBuffer[] {entries}, 1, catalogueBytes);
             entries.clear();
             catalogue.force();
             catalogueBytes += length;
+            checkLength(path, catalogueBytes);
+        }
+    }
+
+    private void checkLength(Path path, long written) throws IOException {
+        try (DiskFile file = disk.openForReading(path)) {
+            if (file.size() != written) {
+                throw new IOException(path + " has " + file.size() + " bytes, but " + written + " were written");
+            }
         }
     }
 
@@ -247,6 +262,9 @@ final class ArchiveDay implements Closeable {
             for (Path directory : directoriesToSync) {
                 disk.syncDirectory(directory);
             }
+        }
+        for (ArchiveStream stream : dirty) {
+            checkLength(stream.path, stream.length);
         }
         dirty.clear();
         directoriesToSync.clear();
@@ -354,7 +372,9 @@ final class ArchiveDay implements Closeable {
         for (ByteBuffer piece : bytes) {
             length += piece.remaining();
         }
-        dirty.add(stream);
+        if (dirty.add(stream)) {
+            checkLength(stream.path, stream.length);
+        }
         handle.write(bytes, bytes.length, stream.length);
         stream.length += length;
     }
@@ -466,9 +486,11 @@ final class ArchiveDay implements Closeable {
     private void cut(ArchiveStream stream, Consumer<String> damage) throws IOException {
         try (DiskFile file = disk.open(stream.path)) {
             long size = file.size();
-            if (size < stream.length) {
+            if (UnlistedBytes.isNoted(disk, stream.path)) {
+                streams.remove(stream.key, stream);
+            } else if (size < stream.length) {
                 damage.accept(stream.path + " has " + size + " bytes, but " + stream.length
-                        + " were forced; the file is left unchanged");
+                        + " were forced; the file is left unchanged; " + ArchiveScrub.STREAM_REMEDY);
                 streams.remove(stream.key, stream);
             } else if (size > stream.length) {
                 LOG.info("archive file truncated to its forced length: file=" + stream.path + " from=" + size + " to="
@@ -478,7 +500,7 @@ final class ArchiveDay implements Closeable {
             }
         } catch (NoSuchFileException _) {
             damage.accept(stream.path + " is missing, but " + stream.length
-                    + " bytes of it were forced; `openwit archive verify` lists the lost rows");
+                    + " bytes of it were forced; " + ArchiveScrub.STREAM_REMEDY);
             streams.remove(stream.key, stream);
         }
     }
@@ -487,7 +509,7 @@ final class ArchiveDay implements Closeable {
         Set<Path> names = new HashSet<>();
         known.values().forEach(stream -> names.add(stream.path));
         for (Path path : DayFiles.streams(disk, dir)) {
-            if (!names.contains(path)) {
+            if (!names.contains(path) && !UnlistedBytes.isNoted(disk, path)) {
                 LOG.info("deleting unforced archive file, its batches are read from the WAL again: file=" + path);
                 disk.delete(path);
                 directoriesToSync.add(path.getParent());

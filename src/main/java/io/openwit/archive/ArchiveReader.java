@@ -1,5 +1,7 @@
 package io.openwit.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.archive.ArchiveStream.Key;
 import io.openwit.disk.Disk;
 import io.openwit.model.BatchId;
@@ -52,7 +54,10 @@ public final class ArchiveReader {
         }
 
         boolean whole(DayCatalogue.Read read, Disk disk) throws IOException {
-            return open ? read.wholeBytes() >= sure : read.whole() || read.tornMerge(disk, dir);
+            if (open) {
+                return read.wholeBytes() >= sure;
+            }
+            return read.whole() ? !read.catalogue().isCutShort(disk, dir) : read.tornMerge(disk, dir);
         }
     }
 
@@ -117,6 +122,8 @@ public final class ArchiveReader {
         DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
         if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
             read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
+            unlisted(judged).forEach(stream ->
+                    batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
         } else {
             for (Path folder : DayFiles.folders(disk, judged.dir())) {
                 try {
@@ -150,7 +157,12 @@ public final class ArchiveReader {
         Judged judged = judged(date);
         DayCatalogue.Read read = catalogue(judged, portion::contains);
         if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
-            return new Day(date, read.catalogue().files(date, judged.dir()), List.of());
+            List<ArchiveDamage> unlisted = unlisted(judged).stream()
+                    .filter(stream -> portion.stream()
+                            .anyMatch(key -> DayFiles.folderOf(judged.dir(), key).equals(stream.getParent())))
+                    .map(UnlistedBytes::damageOf)
+                    .toList();
+            return new Day(date, read.catalogue().files(date, judged.dir()), unlisted);
         }
         List<ArchiveDamage> damages = new ArrayList<>();
         damages.add(new ArchiveDamage(
@@ -162,6 +174,15 @@ public final class ArchiveReader {
         DayCatalogue found = new DayCatalogue(portion::contains);
         new DayScan(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
         return new Day(date, found.files(date, judged.dir()), damages);
+    }
+
+    /// The streams of a day that have [UnlistedBytes]; none if the day has been deleted.
+    List<Path> unlisted(Judged day) throws IOException {
+        try {
+            return disk.exists(day.dir()) ? UnlistedBytes.noted(disk, day.dir()) : List.of();
+        } catch (NoSuchFileException _) {
+            return List.of();
+        }
     }
 
     /// Streams of a past day that are missing from its catalogue. They are checked twice, because a compaction may just

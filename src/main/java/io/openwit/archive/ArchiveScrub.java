@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one thread.
 public final class ArchiveScrub implements PacedScrub.Check {
+    static final String STREAM_REMEDY = "replace the file by its copy from a backup; `openwit archive verify` lists the"
+            + " rows that `openwit archive restore` leaves out until then";
+
     private static final Logger LOG = Logger.getLogger(ArchiveScrub.class.getName());
     private static final int CATALOGUE_PIECE_BYTES = 1 << 20;
 
@@ -126,7 +129,9 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 if (catalogueAt > from) {
                     return catalogueAt - from;
                 }
-                boolean isWhole = judged.open() ? catalogueAt >= judged.sure() : size > 0 && catalogueAt == size;
+                boolean isWhole = judged.open()
+                        ? catalogueAt >= judged.sure()
+                        : size > 0 && catalogueAt == size && !catalogue.isCutShort(disk, judged.dir());
                 if (!isWhole && !reader.isCatalogueWhole(date)) {
                     damaged(judged.catalogue(), catalogueAt, "no valid entry begins here",
                             "restart the node, which rebuilds the catalogue from the files of the day");
@@ -135,6 +140,10 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 if (disk.exists(judged.dir())) {
                     damaged(judged.catalogue(), catalogueAt, e.toString(), "repair the disk and restart the node");
                 }
+            }
+            for (Path stream : reader.unlisted(judged)) {
+                damaged(stream, 0, UnlistedBytes.damageOf(stream).what(), "replace the file by its copy from a backup"
+                        + " or move it away, then delete " + judged.catalogue() + " and restart the node");
             }
             catalogue.files().forEach(file -> streams.add(new StreamCheck(disk, judged.dir(), file)));
             isListed = true;
@@ -163,9 +172,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 boolean isMissing = e instanceof NoSuchFileException;
                 if (!isMissing || isStillListed(stream.path())) {
                     damaged(stream.path(), stream.position(),
-                            isMissing ? "the file is missing" : String.valueOf(e.getMessage()),
-                            "replace the file by its copy from a backup; `openwit archive verify` lists the rows that"
-                                    + " `openwit archive restore` leaves out until then");
+                            isMissing ? "the file is missing" : String.valueOf(e.getMessage()), STREAM_REMEDY);
                 }
             }
             return stream.position() - from;

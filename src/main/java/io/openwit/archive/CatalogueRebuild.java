@@ -59,6 +59,7 @@ final class CatalogueRebuild {
                 file.force();
             }
         }
+        UnlistedBytes.note(disk, dir, scan.unlisted());
         if (disk.exists(path)) {
             int number = 1;
             while (disk.exists(dir.resolve(CatalogueFormat.NAME + ".damaged-" + number))) {

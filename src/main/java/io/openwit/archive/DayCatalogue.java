@@ -1,5 +1,7 @@
 package io.openwit.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.archive.ArchiveStream.Key;
 import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.archive.CatalogueEntry.Begun;
@@ -11,6 +13,7 @@ import io.openwit.disk.DiskFile;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -236,6 +239,51 @@ final class DayCatalogue {
     /// @param dir the day's directory
     boolean knows(Path dir, Path path) {
         return files.values().stream().anyMatch(file -> file.folder(dir).resolve(file.name).equals(path));
+    }
+
+    /// Whether the streams of a past day have content that only entries after the last one can have described.
+    /// Checksums do not show a catalogue that was cut between two entries, or replaced by an older copy.
+    ///
+    /// @param dir the day's directory
+    boolean isCutShort(Disk disk, Path dir) throws IOException {
+        Map<Path, Listed> unseen = new HashMap<>();
+        files.values().forEach(file -> unseen.put(file.folder(dir).resolve(file.name), file));
+        Collection<Path> obsolete = mergedSources(dir);
+        Set<Path> foldersWithMerge = new HashSet<>();
+        try {
+            for (Path path : DayFiles.streams(disk, dir)) {
+                Listed listed = unseen.remove(path);
+                StreamName name = StreamName.parse(String.valueOf(path.getFileName()));
+                if (name == null || !hasKey(path) || obsolete.contains(path) || UnlistedBytes.isNoted(disk, path)) {
+                    continue;
+                }
+                if (listed == null && name.merged()) {
+                    foldersWithMerge.add(path.getParent());
+                } else if (listed == null || !listed.ended && isLonger(disk, path, listed.length)) {
+                    return true;
+                }
+            }
+        } catch (NoSuchFileException _) {
+            return false; // the day is being deleted, or the file was merged
+        }
+        // Compaction renames a merged file before it writes the entry, but deletes the sources only afterwards.
+        return unseen.keySet().stream().anyMatch(missing -> foldersWithMerge.contains(missing.getParent()));
+    }
+
+    /// Whether a file is in the directory of a tenant and a signal. No catalogue lists other files.
+    private static boolean hasKey(Path path) {
+        try {
+            DayFiles.keyOf(requireNonNull(path.getParent()));
+            return true;
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
+    }
+
+    private static boolean isLonger(Disk disk, Path path, long length) throws IOException {
+        try (DiskFile file = disk.openForReading(path)) {
+            return file.size() > length;
+        }
     }
 
     /// Files that were merged into others and are obsolete.

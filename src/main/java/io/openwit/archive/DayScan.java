@@ -41,6 +41,7 @@ final class DayScan {
     private final Consumer<ArchiveDamage> damages;
     private final List<Path> redundant = new ArrayList<>();
     private final Map<Path, Long> cuts = new HashMap<>();
+    private final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
     private int files;
 
     /// @param wanted selects the streams to scan
@@ -70,6 +71,11 @@ final class DayScan {
     /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
     Map<Path, Long> cuts() {
         return cuts;
+    }
+
+    /// Streams whose rest has no entries, with the damage that hides it.
+    Map<Path, ArchiveDamage> unlisted() {
+        return unlisted;
     }
 
     void run() throws IOException {
@@ -142,8 +148,7 @@ final class DayScan {
         byte[] schema = Schemas.schemaMessage(signal);
         long size = stream.size();
         if (!stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
-            damages.accept(new ArchiveDamage(
-                    path, 0, -1, "the file does not begin with the schema " + signal.schema()));
+            giveUp(new ArchiveDamage(path, 0, -1, "the file does not begin with the schema " + signal.schema()));
             return false;
         }
         int file = files++;
@@ -155,7 +160,6 @@ final class DayScan {
         long at = schema.length;
         while (at < end) {
             BatchNote.Found found;
-            boolean whole = true;
             try {
                 found = BatchNote.at(stream.bytes(at, (int) Math.min(NoteMessage.MAX_BYTES, end - at)));
                 long length = (long) found.noteBytes() + found.note().bytes();
@@ -164,7 +168,7 @@ final class DayScan {
                             + " bytes extends beyond the end of the file");
                 }
             } catch (MalformedBatchException e) {
-                damages.accept(new ArchiveDamage(
+                giveUp(new ArchiveDamage(
                         path, at, -1, e.getMessage() + "; the remaining " + (end - at) + " bytes are lost"));
                 return false;
             }
@@ -177,14 +181,15 @@ final class DayScan {
             try {
                 found.check(stream, at);
             } catch (MalformedBatchException e) {
-                whole = false;
-                damages.accept(new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage())));
+                ArchiveDamage damage = new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage()));
+                if (!marked && at + length == end) {
+                    // This may be the end of a file that was never forced.
+                    giveUp(damage);
+                    return false;
+                }
+                damages.accept(damage);
             }
-            if (!whole && !marked) {
-                // This is probably the end of a file that was never forced.
-                return false;
-            }
-            // A damaged batch in a finished file also gets an entry, so that a verification reports it.
+            // A damaged batch inside a file also gets an entry, so that a verification reports it.
             into.accept(found.entry(file, at));
             at += length;
         }
@@ -192,6 +197,11 @@ final class DayScan {
             into.accept(new Ended(file, size));
         }
         return marked;
+    }
+
+    private void giveUp(ArchiveDamage damage) {
+        unlisted.put(damage.file(), damage);
+        damages.accept(damage);
     }
 
     private boolean comesAgain(BatchId id) {

@@ -1,22 +1,27 @@
 package io.openwit.archive;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.columnar.Schemas;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.FollowedLog;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
+import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -24,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Damage in the files of an archive is found without a reader, and never changes what the archive holds.
 class ArchiveScrubTest {
@@ -152,6 +159,121 @@ class ArchiveScrubTest {
             assertThat(archived).as("seed " + seed).isEqualTo(log.ids());
             assertThat(damages).isEmpty();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ".arrows, delete", ".arrows, truncate", ".arrows, older copy", ".arrows, equal copy",
+        ".catalogue, delete", ".catalogue, truncate", ".catalogue, older copy", ".catalogue, equal copy"
+    })
+    void batchesAfterTheLossOfAnOpenFileAreArchived(String suffix, String fault) throws Exception {
+        log.append(TestBatches.logs(ACME, "first"));
+        drain();
+        Path file = files(suffix).getFirst();
+        Path older = Files.copy(file, data.resolve("older"));
+        log.append(TestBatches.logs(ACME, "second"));
+        drain();
+        switch (fault) {
+            case "delete" -> Files.delete(file);
+            case "truncate" -> Files.write(file, Files.readAllBytes(older));
+            case "older copy" -> Files.move(older, file, REPLACE_EXISTING);
+            default -> Files.move(Files.copy(file, data.resolve("equal")), file, REPLACE_EXISTING);
+        }
+
+        log.append(TestBatches.logs(ACME, "third"));
+        drainAfterFailure();
+
+        assertThat(intactBatches()).contains(log.ids().getLast());
+        if (fault.equals("equal copy")) {
+            assertThat(telemetry.alarms().standing()).isEmpty();
+        } else {
+            assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-damaged");
+            assertThat(round()).contains(file.toString());
+        }
+    }
+
+    @Test
+    void aCatalogueOfAPastDayThatIsCutAnywhereHidesNoBatch() throws Exception {
+        fillTwoDays();
+        Path catalogue = files(".catalogue").getFirst();
+        byte[] intact = Files.readAllBytes(catalogue);
+
+        for (int left = 0; left < intact.length; left++) {
+            Files.write(catalogue, Arrays.copyOf(intact, left));
+
+            assertThat(round()).as("%d bytes left", left).contains(catalogue.toString(), "restart the node");
+            assertThat(intactBatches()).as("%d bytes left", left).hasSameElementsAs(log.ids());
+        }
+    }
+
+    /// The place is in the schema, in the first note, or in the messages of the first batch.
+    @ParameterizedTest
+    @CsvSource({"0, -20", "0, 1", "0, 1500", "1, -20", "1, 1", "1, 1500"})
+    void aDamagedStreamKeepsItsBytesAndItsAlarmWhenItsCatalogueIsRebuilt(int day, int afterSchema) throws Exception {
+        archive.close();
+        ArchiveConfig oneStreamAtATime =
+                ArchiveConfig.at(data.resolve("archive"), 1 << 30).withFiles(1 << 20, 1, 1);
+        archive = new Archive(oneStreamAtATime, follower, new FileDisk(), clocks, random, telemetry);
+        fillTwoDays();
+        log.append(TestBatches.logs(ACME, "last"));
+        drain();
+        archive.close();
+        List<Path> logs = files(".arrows").stream().filter(path -> path.toString().contains("=logs")).toList();
+        Path stream = day == 0 ? logs.getFirst() : logs.getLast();
+        assertThat(stream.toString().contains(".merged-")).isEqualTo(day == 0);
+        byte[] intact = Files.readAllBytes(stream);
+        byte[] flipped = intact.clone();
+        flipped[Schemas.schemaMessage(Signal.LOGS).length + afterSchema] ^= 1;
+        Files.write(stream, flipped);
+        Path catalogue = files(".catalogue").get(day);
+        Files.delete(catalogue);
+
+        restart();
+        restart();
+
+        assertThat(stream).hasBinaryContent(flipped);
+        Telemetry started = new Telemetry(clocks, OpenTelemetry.noop());
+        ArchiveScrub alone = new ArchiveScrub(data.resolve("archive"), new FileDisk(), random, started.alarms());
+        while (alone.checkNext().isPresent()) {
+            assertThat(stream).exists();
+        }
+        assertThat(started.alarms().standing().get("archive-damaged")).contains(stream.toString(), "from a backup");
+
+        Files.write(stream, intact);
+        Files.delete(catalogue);
+        restart();
+        assertThat(intactBatches()).hasSameElementsAs(log.ids());
+        assertThat(files(".damaged")).isEmpty();
+    }
+
+    private void restart() throws IOException {
+        archive.close();
+        start();
+        drain();
+    }
+
+    private void drainAfterFailure() {
+        for (int i = 0; i < 3; i++) {
+            drain();
+        }
+    }
+
+    /// The batches that a restore would send.
+    private List<BatchId> intactBatches() throws IOException {
+        List<ArchivedFile> files = new ArrayList<>();
+        new ArchiveReader(new FileDisk(), data).list(ArchiveSelection.ALL, files::add, _ -> {});
+        List<BatchId> intact = new ArrayList<>();
+        for (ArchivedFile file : files) {
+            for (CatalogueEntry.Archived batch : file.batches()) {
+                try (ArchivedStream stream = ArchivedStream.open(new FileDisk(), file.path())) {
+                    stream.messages(batch);
+                    intact.add(batch.id());
+                } catch (NoSuchFileException | MalformedBatchException _) {
+                    // The batch is left out of the result.
+                }
+            }
+        }
+        return intact;
     }
 
     /// @return the alarm after a whole round; empty if there is none
