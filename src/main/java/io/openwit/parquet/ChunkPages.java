@@ -3,10 +3,10 @@ package io.openwit.parquet;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import io.openwit.columnar.Bytes;
+import io.openwit.columnar.LittleEndian;
 import io.openwit.disk.DiskFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.zip.CRC32;
 import org.apache.parquet.format.ColumnMetaData;
@@ -91,13 +91,47 @@ final class ChunkPages implements AutoCloseable {
         return header;
     }
 
+    /// Reads levels that begin at `at` in the open page.
+    ///
+    /// @return where the page continues
+    int readLevels(int at, int max, byte[] into, int first, int count) throws IOException {
+        int length = end - at < Integer.BYTES ? -1 : LittleEndian.getInt(page, at);
+        int begin = at + Integer.BYTES;
+        if (length < 0 || length > end - begin) {
+            throw new IOException("a page ends in its levels");
+        }
+        int width = Integer.SIZE - Integer.numberOfLeadingZeros(max);
+        new HybridReader(page, begin, begin + length, width).readLevels(into, first, count);
+        return begin + length;
+    }
+
+    /// Reads ids that begin at `at` in the open page.
+    ///
+    /// @param entries the size of the dictionary
+    void readIds(int at, int[] into, int first, int count, int entries) throws IOException {
+        if (count == 0) {
+            return;
+        }
+        int width = at < end ? page[at] : -1;
+        if (width < 0 || width > Integer.SIZE) {
+            throw new IOException("ids cannot have " + width + " bits");
+        }
+        new HybridReader(page, at + 1, end, width).readIds(into, first, count, entries);
+    }
+
     /// Writes the chunk as it is in the file, after a check of each page.
-    void copyTo(OutputStream out) throws IOException {
+    void copyTo(PageWriter out) throws IOException {
         while (next < chunkBytes) {
+            int headerAt = next;
             int size = check().getCompressed_page_size();
+            out.out().write(chunk, headerAt, next - headerAt);
+            if (compressed) {
+                out.compressedContent(chunk, next, size);
+            } else {
+                out.out().write(chunk, next, size);
+            }
             next += size;
         }
-        out.write(chunk, 0, chunkBytes);
     }
 
     /// Reads the header of the next page, and checks the page's sizes and checksum. The page then begins at [#next].

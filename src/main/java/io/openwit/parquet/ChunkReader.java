@@ -144,18 +144,11 @@ final class ChunkReader {
         if (encoding != Encoding.RLE) {
             throw new IOException("the encoding " + encoding + " is not supported for levels");
         }
-        int length = pages.end - at < Integer.BYTES ? -1 : LittleEndian.getInt(pages.page, at);
-        int begin = at + Integer.BYTES;
-        if (length < 0 || length > pages.end - begin) {
-            throw new IOException("a page ends in its levels");
-        }
-        int width = Integer.SIZE - Integer.numberOfLeadingZeros(max);
-        new HybridReader(pages.page, begin, begin + length, width).readLevels(into, from, count);
-        return begin + length;
+        return pages.readLevels(at, max, into, from, count);
     }
 
     /// Counts the levels with one value.
-    private static int countEqual(byte[] levels, int from, int to, int wanted, int max) throws IOException {
+    static int countEqual(byte[] levels, int from, int to, int wanted, int max) throws IOException {
         int count = 0;
         int highest = 0;
         for (int i = from; i < to; i++) {
@@ -203,14 +196,7 @@ final class ChunkReader {
             throw new IOException("a page refers to a dictionary that is missing");
         }
         ensureIds(into, count);
-        if (count == 0) {
-            return;
-        }
-        int width = at < pages.end ? pages.page[at] : -1;
-        if (width < 0 || width > Integer.SIZE) {
-            throw new IOException("ids cannot have " + width + " bits");
-        }
-        new HybridReader(pages.page, at + 1, pages.end, width).readIds(into.ids, into.count, count, entries);
+        pages.readIds(at, into.ids, into.count, count, entries);
         if (leaf.kind() == Leaf.Kind.FIXED) {
             int length = leaf.width();
             ensureNumbers(into, (into.count + count) * length);

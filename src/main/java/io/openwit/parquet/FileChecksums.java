@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 /// front of the metadata, where other readers do not look. Little-endian:
 ///
 /// ```
-/// body       "PAR1", row groups, page index
+/// body       "PAR1", row groups, page index, list of [LargePages]
 /// marker     8 bytes  "OWCRC32C"; files of earlier releases have neither the marker nor the checksums
 /// body       u32      CRC32C of the body
 /// footer     u32      CRC32C of the 12 bytes before it and of all bytes after it
@@ -85,12 +85,12 @@ public final class FileChecksums {
         int endBytes = (int) Math.min(size, BYTES + length + TAIL_BYTES);
         FileChecksums read = new FileChecksums(file, size, bytes(in, file, size - endBytes, endBytes), length);
         if (read.body().isPresent()) {
-            read.compare("footer", footerChecksum(read.end), LittleEndian.getInt(read.end, FOOTER_AT));
+            compare(file, "footer", footerChecksum(read.end), LittleEndian.getInt(read.end, FOOTER_AT));
         }
         return read;
     }
 
-    private static byte[] bytes(DiskFile in, Path file, long at, int length) throws IOException {
+    static byte[] bytes(DiskFile in, Path file, long at, int length) throws IOException {
         byte[] bytes = new byte[length];
         ParquetFooter.readFully(in, file, at, bytes, length);
         return bytes;
@@ -114,10 +114,17 @@ public final class FileChecksums {
     /// @throws DamagedFileException the body has changed, or the file has no checksums
     public void verifyBody(DiskFile in, ByteBuffer buffer) throws IOException {
         int expected = body().orElseThrow(() -> new DamagedFileException(file + " is damaged: it has no checksums"));
-        compare("body", checksum(in, fileBytes - end.length, buffer), expected);
+        compare(file, "body", checksum(in, fileBytes - end.length, buffer), expected);
     }
 
-    private void compare(String part, int found, int expected) throws DamagedFileException {
+    /// As [#verifyBody], but skips the [LargePages], which a reader verifies when it decompresses them.
+    public void verifyBodyExceptLargePages(DiskFile in, ByteBuffer buffer) throws IOException {
+        if (!areThere() || !LargePages.verifyOtherBytes(in, file, fileBytes - end.length, buffer)) {
+            verifyBody(in, buffer);
+        }
+    }
+
+    static void compare(Path file, String part, int found, int expected) throws DamagedFileException {
         if (found != expected) {
             throw new DamagedFileException(
                     String.format("%s is damaged: its %s has crc %08x, expected %08x", file, part, found, expected));
@@ -129,11 +136,16 @@ public final class FileChecksums {
     /// @param buffer memory that is used
     public static int checksum(DiskFile in, long bytes, ByteBuffer buffer) throws IOException {
         CRC32C crc = new CRC32C();
-        for (long at = 0; at < bytes; at += buffer.capacity()) {
-            in.read(buffer.clear().limit((int) Math.min(buffer.capacity(), bytes - at)), at);
+        update(crc, in, 0, bytes, buffer);
+        return (int) crc.getValue();
+    }
+
+    /// Adds the bytes of a file from `from` up to `end` to a checksum.
+    static void update(CRC32C crc, DiskFile in, long from, long end, ByteBuffer buffer) throws IOException {
+        for (long at = from; at < end; at += buffer.capacity()) {
+            in.read(buffer.clear().limit((int) Math.min(buffer.capacity(), end - at)), at);
             crc.update(buffer.flip());
         }
-        return (int) crc.getValue();
     }
 
     private static int footerChecksum(byte[] end) {

@@ -40,12 +40,13 @@ final class PageWriter implements Closeable {
         private byte[] compressed = {};
     }
 
-    /// A buffered stream that knows the number and the checksum of its bytes.
+    /// A buffered stream that knows the number and the checksums of its bytes.
     ///
     /// Design note: Thrift writes metadata byte by byte, and the JDK's buffered stream takes a lock for each.
     private static final class Counted extends OutputStream {
         private final DiskFile file;
         private final CRC32C checksum = new CRC32C();
+        private final LargePages largePages = new LargePages();
         private final byte[] buffer;
         private int buffered;
         private long count;
@@ -71,6 +72,7 @@ final class PageWriter implements Closeable {
                 flush();
             }
             if (length > buffer.length) {
+                largePages.addOtherBytes(bytes, from, length);
                 writeThrough(bytes, from, length);
             } else {
                 System.arraycopy(bytes, from, buffer, buffered, length);
@@ -79,8 +81,16 @@ final class PageWriter implements Closeable {
             count += length;
         }
 
+        void writeLargePage(byte[] bytes, int from, int length) throws IOException {
+            flush();
+            largePages.addPage(count, length);
+            writeThrough(bytes, from, length);
+            count += length;
+        }
+
         @Override
         public void flush() throws IOException {
+            largePages.addOtherBytes(buffer, 0, buffered);
             writeThrough(buffer, 0, buffered);
             buffered = 0;
         }
@@ -118,8 +128,12 @@ final class PageWriter implements Closeable {
         return out.count;
     }
 
-    /// The CRC32C of the file so far.
-    int checksum() throws IOException {
+    /// Ends the body of the file with the list of its [LargePages].
+    ///
+    /// @return the CRC32C of the body
+    int finishBody() throws IOException {
+        out.flush();
+        out.write(out.largePages.finish());
         out.flush();
         return (int) out.checksum.getValue();
     }
@@ -143,8 +157,17 @@ final class PageWriter implements Closeable {
         long offset = out.count;
         Util.writePageHeader(header, out);
         int headerBytes = (int) (out.count - offset);
-        out.write(compressed, 0, length);
+        compressedContent(compressed, 0, length);
         return new Written(offset, headerBytes + length, headerBytes + content.size());
+    }
+
+    /// Writes what follows the header of a page that zstd has compressed.
+    void compressedContent(byte[] bytes, int from, int length) throws IOException {
+        if (LargePages.qualifies(bytes, from, length)) {
+            out.writeLargePage(bytes, from, length);
+        } else {
+            out.write(bytes, from, length);
+        }
     }
 
     @Override

@@ -29,6 +29,7 @@ import org.apache.parquet.format.Util;
 /// row groups     for each column: the dictionary's page, then data pages (version 1, zstd, with checksums)
 /// column indexes with the bounds of each page
 /// offset indexes with the place and the first row of each page
+/// large pages    their places, and a checksum of all other bytes; see [LargePages]
 /// checksums      of the whole file; see [FileChecksums]
 /// footer         schema, places of everything, bounds of each column, and the caller's metadata
 /// footer length u32 │ "PAR1"
@@ -201,7 +202,7 @@ public final class ParquetWriter implements Closeable {
                 .forEach(leaf -> footer.addToColumn_orders(ColumnOrder.TYPE_ORDER(new TypeDefinedOrder())));
         ByteArrayOutputStream encoded = new ByteArrayOutputStream();
         Util.writeFileMetaData(footer, encoded);
-        out.out().write(FileChecksums.encode(out.checksum(), encoded.toByteArray()));
+        out.out().write(FileChecksums.encode(out.finishBody(), encoded.toByteArray()));
         isFinished = true;
         return new ParquetFooter(footer, out.position(), true);
     }

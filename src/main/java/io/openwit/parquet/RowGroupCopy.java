@@ -49,7 +49,7 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
         pages.open(in, file, metadata);
         long start = ChunkPages.start(metadata);
         long moved = out.position() - start;
-        pages.copyTo(out.out());
+        pages.copyTo(out);
         metadata.setData_page_offset(metadata.getData_page_offset() + moved);
         if (metadata.isSetDictionary_page_offset()) {
             metadata.setDictionary_page_offset(metadata.getDictionary_page_offset() + moved);

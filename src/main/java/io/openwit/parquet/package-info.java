@@ -10,6 +10,8 @@
 ///  large row groups ─► RowGroupCopy ──────────────────────────► file
 /// ```
 ///
+/// [FileChecksums] and [LargePages] protect the files. [PageCheck] checks the files of earlier releases.
+///
 /// Source: the Apache Parquet format, `parquet.thrift` and `Encodings.md`.
 @NullMarked
 package io.openwit.parquet;

@@ -59,20 +59,24 @@ final class FileChecks {
     ParquetFooter readFooter(Path file) throws IOException {
         ParquetFooter footer = ParquetFooter.read(disk, file);
         if (!footer.hasChecksums()) {
-            verifyFooter(file, false);
+            verifyPartly(file, false);
         }
         return footer;
     }
 
+    /// Verifies all bytes except the large pages, which the engine verifies. In a file of an earlier release, it
+    /// verifies only the metadata.
+    ///
     /// @param hasChecksums whether the file was written with checksums
-    /// @throws DamagedFileException the metadata has changed
-    void verifyFooter(Path file, boolean hasChecksums) throws IOException {
+    /// @throws DamagedFileException one of these bytes has changed
+    void verifyPartly(Path file, boolean hasChecksums) throws IOException {
         try (DiskFile in = disk.openForReading(file)) {
             FileChecksums end = FileChecksums.read(in, file);
-            if (hasChecksums && !end.areThere()) {
-                throw new DamagedFileException(file + " is damaged: it has no checksums");
+            if (hasChecksums || end.areThere()) {
+                end.verifyBodyExceptLargePages(in, ByteBuffer.allocate(BUFFER_BYTES));
+                return;
             }
-            Optional<Noted> noted = end.areThere() ? Optional.empty() : noted(file);
+            Optional<Noted> noted = noted(file);
             if (noted.isPresent()) {
                 compare(file, end.ofEnd(), noted.get().end);
             }
@@ -96,7 +100,7 @@ final class FileChecks {
             if (noted.isPresent()) {
                 compare(file, whole, noted.get().whole);
             } else {
-                PageCheck.verify(in, file);
+                PageCheck.verify(in, file, ParquetFile.batches(file, ParquetFooter.read(disk, file))::contains);
                 note(file, new Noted(end.ofEnd(), whole));
             }
             trust(file);
@@ -110,7 +114,7 @@ final class FileChecks {
         }
     }
 
-    /// Whether a large query may read the file after a check of its metadata alone.
+    /// Whether a large query may read the file after [#verifyPartly] alone.
     synchronized boolean isTrusted(ParquetFile file) {
         Long verified = verifiedNanos.get(file.path());
         return file.hasChecksums() || verified != null && clocks.monotonicNanos() - verified < TRUST_NANOS;

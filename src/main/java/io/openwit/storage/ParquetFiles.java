@@ -120,6 +120,7 @@ final class ParquetFiles {
     /// before it deleted them.
     private Set<Path> findSuperseded(DayPartition partition, List<ParquetFile> files) throws IOException {
         Set<Path> superseded = new HashSet<>();
+        Set<ParquetFile> verified = new HashSet<>();
         List<ParquetFile> later = new ArrayList<>(files);
         while (later.size() > 1) {
             ParquetFile file = later.removeFirst();
@@ -134,7 +135,15 @@ final class ParquetFiles {
             }
             BatchRanges others = batchesOf(sharing, file.spans());
             if (others.containsAll(own)) {
-                superseded.add(file.path());
+                Optional<ParquetFile> damaged = firstDamaged(sharing, verified);
+                if (damaged.isPresent()) {
+                    // This file may be the only good copy of its rows, so it is judged again without the damaged one.
+                    files.remove(damaged.get());
+                    later.remove(damaged.get());
+                    later.addFirst(file);
+                } else {
+                    superseded.add(file.path());
+                }
             } else if (own.containsAll(others) && verify(file, true)) {
                 // The file has come back from a backup, after a part of its batches was restored.
                 sharing.forEach(other -> superseded.add(other.path()));
@@ -152,6 +161,34 @@ final class ParquetFiles {
         }
         cache.putSuperseded(partition, Set.copyOf(superseded));
         return superseded;
+    }
+
+    /// Reads files whole until one is damaged, and so has become a gap.
+    ///
+    /// @param verified files that are skipped; the files that are read are added
+    private Optional<ParquetFile> firstDamaged(List<ParquetFile> files, Set<ParquetFile> verified) throws IOException {
+        for (ParquetFile file : files) {
+            if (verified.add(file) && !verify(file, true)) {
+                return Optional.of(file);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Gives a mark to each of these files that exists and has none, such as the files of earlier releases.
+    ///
+    /// @param files files of one directory that a view sees
+    void markAll(List<Path> files) throws IOException {
+        List<Path> unmarked = files.stream()
+                .filter(file -> !layout.expected().has(file) && layout.disk().exists(file))
+                .toList();
+        if (!unmarked.isEmpty()) {
+            layout.disk().syncDirectory(Layout.directoryOf(unmarked.getFirst()));
+            // A file that another thread has just set aside must not get its mark back.
+            synchronized (gaps) {
+                unmarked.stream().filter(layout.disk()::exists).forEach(layout.expected()::addLoosely);
+            }
+        }
     }
 
     /// Whether one of the files has a batch of this name.
@@ -199,14 +236,14 @@ final class ParquetFiles {
 
     /// Verifies the checksums of a file that a view sees.
     ///
-    /// @param whole whether all bytes are read, or only the metadata
+    /// @param whole whether all bytes are read, or only those of [FileChecks#verifyPartly]
     /// @return false if the file has become a gap
     boolean verify(ParquetFile file, boolean whole) throws IOException {
         return read(file.partition(), file.path(), () -> {
                     if (whole) {
                         checks.verifyWhole(file.path(), file.hasChecksums());
                     } else {
-                        checks.verifyFooter(file.path(), file.hasChecksums());
+                        checks.verifyPartly(file.path(), file.hasChecksums());
                     }
                     return true;
                 })

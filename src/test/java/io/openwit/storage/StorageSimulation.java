@@ -87,7 +87,10 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         for (int event = 0; event < EVENTS; event++) {
             start();
             next();
-            firstKept = process.store.retention.firstKept();
+            // A process that finds the file `retention` damaged does not know which days were dropped.
+            if (process.store.retention.firstKept().isAfter(firstKept)) {
+                firstKept = process.store.retention.firstKept();
+            }
         }
         finish();
     }
