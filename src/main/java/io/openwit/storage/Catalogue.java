@@ -47,14 +47,18 @@ final class Catalogue {
     /// The batches of the open landing file. Its entry in [#pending] gets them when it is closed.
     private final List<LandedBatch> openBatches = new ArrayList<>();
 
+    /// The number of the landing file that should be closed before its time; 0 before the first request.
     private volatile long closeRequest;
 
+    /// Parquet files that are being written.
     private final Map<Path, DayPartition> unfinished = new HashMap<>();
 
     /// Replaced or dropped files that wait for their deletion.
     private final Map<Path, DayPartition> leaving = new LinkedHashMap<>();
 
     private final Set<View> views = new HashSet<>();
+
+    /// When each partition got its last file, since the last [#takeChanged].
     private final Map<DayPartition, Long> changedNanos = new LinkedHashMap<>();
 
     /// The state of some partitions at one moment. The Parquet files that it sees are not deleted until it is closed,
@@ -62,6 +66,8 @@ final class Catalogue {
     final class View implements AutoCloseable {
         private final Predicate<DayPartition> scope;
         private final Set<Path> hidden = ConcurrentHashMap.newKeySet();
+
+        /// Null until [#keepOnly]. Guarded by the catalogue.
         private @Nullable Set<Path> kept;
 
         private View(Predicate<DayPartition> scope) {
@@ -81,6 +87,7 @@ final class Catalogue {
             return !hidden.contains(file);
         }
 
+        /// Releases all files except these.
         void keepOnly(Set<Path> files) {
             synchronized (Catalogue.this) {
                 kept = files;
@@ -100,7 +107,7 @@ final class Catalogue {
     }
 
     /// A view, and the landing files of the same moment.
-    record Whole(View view, List<LandedFile> pending) {}
+    record ViewWithLandings(View view, List<LandedFile> pending) {}
 
     Catalogue(Metrics metrics, Clocks clocks) {
         this.metrics = metrics;
@@ -122,15 +129,15 @@ final class Catalogue {
     // --- landing files
 
     /// Adds a landing file, either a new one without batches, or a closed one left by an earlier run.
-    synchronized void add(LandedFile segment) {
-        pending.put(segment.number(), segment);
-        countPending(segment.batches());
+    synchronized void add(LandedFile landing) {
+        pending.put(landing.number(), landing);
+        countPending(landing.batches());
     }
 
     /// Adds batches to the open landing file. The batches must already be forced to disk.
     synchronized void landed(long number, List<LandedBatch> batches) {
-        LandedFile segment = pending.get(number);
-        if (segment == null || segment.closed()) {
+        LandedFile landing = pending.get(number);
+        if (landing == null || landing.closed()) {
             throw new IllegalStateException("batches landed in a closed file: " + number);
         }
         openBatches.addAll(batches);
@@ -174,22 +181,22 @@ final class Catalogue {
     /// Removes damaged batches from a closed landing file.
     ///
     /// @return the file without them
-    synchronized LandedFile lose(LandedFile segment, Set<LandedBatch> damaged) {
-        List<LandedBatch> rest = segment.batches().stream().filter(batch -> !damaged.contains(batch)).toList();
-        LandedFile left = new LandedFile(segment.number(), segment.file(), rest, segment.openedNanos(), true, true);
-        pending.put(segment.number(), left);
+    synchronized LandedFile lose(LandedFile landing, Set<LandedBatch> damaged) {
+        List<LandedBatch> rest = landing.batches().stream().filter(batch -> !damaged.contains(batch)).toList();
+        LandedFile left = new LandedFile(landing.number(), landing.file(), rest, landing.openedNanos(), true, true);
+        pending.put(landing.number(), left);
         uncountPending(damaged);
         return left;
     }
 
     /// Replaces a landing file by its Parquet files in one atomic step.
     synchronized void converted(long number, List<ParquetFile> parquet) {
-        LandedFile segment = pending.remove(number);
-        if (segment == null) {
+        LandedFile landing = pending.remove(number);
+        if (landing == null) {
             throw new IllegalStateException("converted twice: " + number);
         }
         parquet.forEach(this::finish);
-        uncountPending(segment.batches());
+        uncountPending(landing.batches());
     }
 
     /// Rows that are on disk but not yet in Parquet.
@@ -317,11 +324,11 @@ final class Catalogue {
         return view;
     }
 
-    synchronized Whole whole(Predicate<DayPartition> scope) {
+    synchronized ViewWithLandings viewWithLandings(Predicate<DayPartition> scope) {
         List<LandedFile> landed = pending.values().stream()
-                .map(segment -> segment.closed() ? segment : withOpenBatches(segment, false))
+                .map(landing -> landing.closed() ? landing : withOpenBatches(landing, false))
                 .toList();
-        return new Whole(view(scope), landed);
+        return new ViewWithLandings(view(scope), landed);
     }
 
     /// A view of a partition whose files the caller counts and reports to [FileCount#found].

@@ -39,7 +39,7 @@ record ExpectedFiles(Disk disk, Path root) {
         disk.syncDirectory(Layout.directoryOf(mark(file)));
     }
 
-    /// Marks a file without a force, if the disk allows it. The [Scrub] adds marks that are missing.
+    /// Marks a file without a force, and ignores a failure. [ParquetFiles#markAll] adds missing marks later.
     void addLoosely(Path file) {
         try {
             if (!has(file)) {

@@ -19,17 +19,17 @@ record OpenLandings(Catalogue.View view, List<Open> files) implements Closeable 
     /// @param scope files without a batch of these partitions are left out
     static OpenLandings of(Store store, Predicate<DayPartition> scope) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            Catalogue.Whole whole = store.catalogue.whole(scope);
-            OpenLandings opened = new OpenLandings(whole.view(), new ArrayList<>());
+            Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(scope);
+            OpenLandings opened = new OpenLandings(moment.view(), new ArrayList<>());
             try {
-                for (LandedFile segment : whole.pending()) {
+                for (LandedFile segment : moment.pending()) {
                     if (segment.batches().stream().anyMatch(batch -> scope.test(batch.partition()))) {
                         opened.files.add(open(store, segment));
                     }
                 }
                 return opened;
             } catch (IOException e) {
-                whole.view().close();
+                moment.view().close();
                 opened.close();
                 if (!(e instanceof NoSuchFileException) || attempt == MAX_ATTEMPTS) {
                     throw e;

@@ -37,7 +37,7 @@ final class ParquetKeeper implements Stepper {
     private final long startNanos;
     private final Bell bell = new Bell();
 
-    /// Visits each partition once after a start: counts its files, and finds those that an earlier run has not merged.
+    /// Visits each partition once after a start: counts and marks its files, and finds those that are not merged.
     private @Nullable Tour survey;
 
     /// Visits the days that retention has given up, each time that the first day to keep changes.
@@ -179,6 +179,7 @@ final class ParquetKeeper implements Stepper {
                 if (compaction.mayFindWork(files)) {
                     merges.changed(partition, startNanos);
                 }
+                store.parquet.markAll(files);
             }
         }
         if (tour.current().isEmpty()) {

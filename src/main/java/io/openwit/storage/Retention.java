@@ -1,8 +1,11 @@
 package io.openwit.storage;
 
 import io.openwit.disk.Disk;
+import io.openwit.disk.DiskError;
+import io.openwit.disk.DiskFile;
 import io.openwit.model.Clocks;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.List;
@@ -95,8 +98,26 @@ final class Retention {
         }
         LocalDate first = LocalDate.ofEpochDay(Math.floorDiv(wall, DAY_NANOS)).minusDays(days - 1L);
         if (!first.equals(firstKept)) {
-            disk.replace(file, CheckedText.encode(KIND, List.of(first.toString())));
+            save(first);
             firstKept = first;
+        }
+    }
+
+    /// A full disk has no room for a new file, and only dropping days makes room. So the old file is overwritten then.
+    /// It keeps its length, and has less than one sector.
+    private void save(LocalDate first) throws IOException {
+        ByteBuffer text = CheckedText.encode(KIND, List.of(first.toString()));
+        try {
+            disk.replace(file, text);
+        } catch (IOException e) {
+            if (!DiskError.isFull(e) || !disk.exists(file)) {
+                throw e;
+            }
+            try (DiskFile old = disk.open(file)) {
+                old.write(new ByteBuffer[] {text}, 1, 0);
+                old.force();
+            }
+            disk.syncDirectory(Layout.directoryOf(file));
         }
     }
 }

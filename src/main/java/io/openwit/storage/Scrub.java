@@ -30,6 +30,9 @@ final class Scrub implements Stepper {
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
+    /// The scrub makes up for this much of an idle wait. Otherwise it would check small files too slowly.
+    private static final long MAX_CATCH_UP_NANOS = 100_000_000;
+
     private final Store store;
     private final Path progress;
     private final FilterRebuild rebuild;
@@ -38,10 +41,12 @@ final class Scrub implements Stepper {
     /// Null between two passes.
     private @Nullable Tour tour;
 
-    /// What is left of the tour's current partition, and then of the filter.
+    /// The files of the tour's current partition that are not checked yet.
     private final ArrayDeque<Path> files = new ArrayDeque<>();
 
+    /// The runs of the [BatchFilter] that are not checked yet, and the remaining pages of the first run.
     private final ArrayDeque<String> runs = new ArrayDeque<>();
+
     private final ArrayDeque<Long> pages = new ArrayDeque<>();
 
     private long passNanos;
@@ -56,7 +61,7 @@ final class Scrub implements Stepper {
         savedNanos = notBeforeNanos;
     }
 
-    /// Checks one file.
+    /// Checks one Parquet file or one page of the filter, if it is time to.
     @Override
     public boolean step() {
         long now = store.clocks.monotonicNanos();
@@ -72,11 +77,12 @@ final class Scrub implements Stepper {
         try {
             long nanos = checkNext(now) * 1_000_000_000L / BYTES_PER_SECOND;
             passNanos += nanos;
-            // The time of an idle wait counts, so that small files are not checked more slowly than intended.
-            notBeforeNanos = tour == null ? notBeforeNanos : Math.max(notBeforeNanos, now - MINUTE_NANOS / 600) + nanos;
+            if (tour != null) {
+                notBeforeNanos = Math.max(notBeforeNanos, now - MAX_CATCH_UP_NANOS) + nanos;
+            }
             return true;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "the scrub goes on in a minute: {0}", e.toString());
+            LOG.log(Level.WARNING, "the scrub continues in a minute: {0}", e.toString());
             notBeforeNanos = now + MINUTE_NANOS;
             return false;
         }
@@ -134,14 +140,11 @@ final class Scrub implements Stepper {
             if (file == null || !view.sees(file)) {
                 return 0;
             }
-            if (!store.layout.expected().has(file)) {
-                if (!store.layout.disk().exists(file)) {
-                    // It was merged or dropped since the partition was listed.
-                    return 0;
-                }
-                store.layout.disk().syncDirectory(Layout.directoryOf(file));
-                store.layout.expected().addLoosely(file);
+            if (!store.layout.expected().has(file) && !store.layout.disk().exists(file)) {
+                // The file was merged or dropped since the partition was listed.
+                return 0;
             }
+            store.parquet.markAll(List.of(file));
             String work = "the check of " + file;
             return store.riskyWork.advice(work) == Advice.RUN
                     ? Math.max(MIN_FILE_BYTES, store.riskyWork.run(work, () -> check(partition, file)))

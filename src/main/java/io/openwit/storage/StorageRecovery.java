@@ -22,7 +22,7 @@ final class StorageRecovery {
     private final Disk disk;
 
     /// Partitions with landed batches that were converted already.
-    private final Set<DayPartition> converted = new TreeSet<>();
+    private final Set<DayPartition> alreadyConverted = new TreeSet<>();
 
     private StorageRecovery(Store store) {
         this.store = store;
@@ -43,7 +43,7 @@ final class StorageRecovery {
             Path file = layout.landing().resolve(name);
             if (LandedFile.isFileName(name)) {
                 store.catalogue.noteNumber(LandedFile.numberOf(name));
-                if (!isLost(file)) {
+                if (!setAsideIfLost(file)) {
                     landed.add(file);
                 }
             } else if (name.endsWith(Disk.DRAFT_SUFFIX)) {
@@ -56,7 +56,7 @@ final class StorageRecovery {
             add(file, file.equals(landed.getLast()));
         }
         // The earlier process may have ended before the names of its Parquet files were on disk.
-        for (DayPartition partition : converted) {
+        for (DayPartition partition : alreadyConverted) {
             for (Path at = layout.directory(partition); !at.equals(layout.root()); at = Layout.directoryOf(at)) {
                 if (disk.exists(at)) {
                     disk.syncDirectory(at);
@@ -65,8 +65,10 @@ final class StorageRecovery {
         }
     }
 
-    /// Opens a gap for a file that has disappeared, or has lost even its header.
-    private boolean isLost(Path file) throws IOException {
+    /// Opens a gap for a marked file that has disappeared, or has lost even its header.
+    ///
+    /// @return whether the file is lost
+    private boolean setAsideIfLost(Path file) throws IOException {
         if (!layout.expected().has(file)) {
             return false;
         }
@@ -103,7 +105,7 @@ final class StorageRecovery {
                 store.known.addLanded(number, batch);
                 own.add(batch);
             } else {
-                converted.add(batch.partition());
+                alreadyConverted.add(batch.partition());
             }
         }
         if (!own.isEmpty()) {
