@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -42,7 +43,10 @@ final class Gaps {
     /// By the name of the note. Changed under the lock, and read without it.
     private final SortedMap<String, Open> open = new ConcurrentSkipListMap<>();
 
+    /// The alarms that stand for open gaps.
     private final Set<String> raised = new HashSet<>();
+
+    private final AtomicLong closedCount = new AtomicLong();
 
     /// What is kept of a gap in memory. Its batches stay in the note.
     private record Open(String alarm, String detail, Set<DayPartition> partitions, boolean isAnywhere) {
@@ -96,6 +100,11 @@ final class Gaps {
         return open.containsKey(file + SUFFIX);
     }
 
+    /// How many gaps have closed since the start.
+    long closedCount() {
+        return closedCount.get();
+    }
+
     /// The alarm of a gap in one of the needed partitions; empty if there is no such gap.
     Optional<String> alarmFor(Predicate<DayPartition> needed) {
         return open.values().stream().filter(gap -> gap.touches(needed)).map(Open::alarm).findFirst();
@@ -128,6 +137,8 @@ final class Gaps {
 
     private void close(String name) throws IOException {
         layout.disk().delete(note(name));
+        // Counted first, so that a query that does not see the gap sees the count.
+        closedCount.incrementAndGet();
         open.remove(name);
         LOG.log(Level.INFO, "gap closed: note={0}", name);
         publish();
@@ -136,7 +147,7 @@ final class Gaps {
     private void remember(String name, Gap gap) {
         Set<DayPartition> partitions = new TreeSet<>(gap.batches().keySet());
         String rows = gap.isAnywhere() || partitions.size() != 1 ? "rows" : "rows of " + gap.batches().firstKey();
-        String detail = gap.finding() + "; what is left of it is kept in " + layout.quarantine()
+        String detail = gap.finding() + "; anything that is left of it is kept in " + layout.quarantine()
                 + "; queries that need its " + rows + " fail; send them again with `" + restoreCommand(gap)
                 + "`, for the DATA_DIR of each node that has received rows"
                 + (gap.isExact() ? "; if this alarm stays, or to give them up, delete " : ", and then delete ")

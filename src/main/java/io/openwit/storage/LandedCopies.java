@@ -1,6 +1,7 @@
 package io.openwit.storage;
 
 import static io.openwit.storage.QueryFailedException.Reason.BUSY;
+import static java.util.stream.Collectors.toSet;
 
 import io.openwit.disk.DiskError;
 import io.openwit.disk.DiskFile;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
@@ -59,17 +61,29 @@ final class LandedCopies {
         private final int end;
         private final long rows;
         private final FileTimes times;
+        private final Set<DayPartition> leftOut;
 
         /// The queries that read it, and one for [#copies] while it is there.
         private int users = 1;
 
         /// @param first the first of the batches of its [Key] that it covers
-        private Copy(Path file, int first, int end, long rows, FileTimes times) {
+        /// @param leftOut the partitions of those batches that could not be written
+        private Copy(Path file, int first, int end, long rows, FileTimes times, Set<DayPartition> leftOut) {
             this.file = file;
             this.first = first;
             this.end = end;
             this.rows = rows;
             this.times = times;
+            this.leftOut = Set.copyOf(leftOut);
+        }
+
+        /// A copy without rows has no file.
+        boolean hasRows() {
+            return rows > 0;
+        }
+
+        boolean lacksRowsOf(Predicate<DayPartition> partitions) {
+            return leftOut.stream().anyMatch(partitions);
         }
 
         Path file() {
@@ -116,9 +130,9 @@ final class LandedCopies {
                 add(segment, encoder.rowsOf(segment.file(), in), batches, held);
                 publish(key, segment, held);
             }
-            List<Copy> withRows = held.stream().filter(copy -> copy.rows > 0).toList();
-            held.removeAll(withRows);
-            return withRows;
+            List<Copy> forCaller = List.copyOf(held);
+            held.clear();
+            return forCaller;
         } finally {
             drop(held);
             encoding.unlock();
@@ -145,7 +159,7 @@ final class LandedCopies {
     private boolean areWhole(List<Copy> held) {
         try {
             for (Copy copy : held) {
-                if (copy.rows > 0) {
+                if (copy.hasRows()) {
                     checks.verifyWhole(copy.file, true);
                 }
             }
@@ -171,10 +185,15 @@ final class LandedCopies {
         List<LandedBatch> fresh = batches.subList(first, batches.size());
         failIfDamaged(segment, landed, fresh);
         Path file = temporary.resolve("landed-" + number++ + ParquetFile.SUFFIX);
-        Optional<ParquetFooter> written = writeCarefully(segment, landed, fresh, file);
-        FileTimes times = written.isPresent() ? FileTimes.of(file, written.get()) : new FileTimes(true, Map.of());
+        Optional<Encoded> written = writeCarefully(segment, landed, fresh, file);
+        Optional<ParquetFooter> footer = written.map(Encoded::footer);
+        FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());
+        Set<DayPartition> leftOut = fresh.stream()
+                .filter(batch -> written.isEmpty() || !written.get().batches().contains(batch.id()))
+                .map(LandedBatch::partition)
+                .collect(toSet());
         drop(held.subList(kept, held.size()));
-        held.add(new Copy(file, first, batches.size(), written.map(ParquetFooter::rows).orElse(0L), times));
+        held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times, leftOut));
     }
 
     /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.
@@ -194,7 +213,7 @@ final class LandedCopies {
     }
 
     /// Rows whose conversion has ended two processes may end this one too, so their copy counts as its last attempt.
-    private Optional<ParquetFooter> writeCarefully(
+    private Optional<Encoded> writeCarefully(
             LandedFile segment, LandedRows landed, List<LandedBatch> batches, Path file)
             throws IOException, QueryFailedException {
         for (DayPartition partition : LandedBatch.byPartition(batches).keySet()) {
@@ -213,7 +232,7 @@ final class LandedCopies {
     /// Writes the file to the disk, or into memory if the disk is full.
     ///
     /// @return empty if there are no rows, and so no file
-    private Optional<ParquetFooter> write(LandedRows landed, List<LandedBatch> batches, Path file) throws IOException {
+    private Optional<Encoded> write(LandedRows landed, List<LandedBatch> batches, Path file) throws IOException {
         try {
             return encode(landed, batches, () -> file);
         } catch (IOException e) {
@@ -222,7 +241,7 @@ final class LandedCopies {
             }
         }
         try {
-            Optional<ParquetFooter> written = encode(landed, batches, () -> inMemory.create(file));
+            Optional<Encoded> written = encode(landed, batches, () -> inMemory.create(file));
             inMemory.checkLimit();
             return written;
         } catch (IOException | RuntimeException e) {
@@ -232,10 +251,9 @@ final class LandedCopies {
     }
 
     /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
-    private Optional<ParquetFooter> encode(LandedRows landed, List<LandedBatch> batches, BatchEncoder.Target target)
+    private Optional<Encoded> encode(LandedRows landed, List<LandedBatch> batches, BatchEncoder.Target target)
             throws IOException {
-        return encoder.write(target, batches.getFirst().signal(), landed, batches, (batch, cause) -> {})
-                .map(Encoded::footer);
+        return encoder.write(target, batches.getFirst().signal(), landed, batches, (batch, cause) -> {});
     }
 
     /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// [java.time.LocalDateTime] (local times that `at time zone` returned), `byte[]` (blobs and ids), [List], and
 /// [java.util.LinkedHashMap] with text keys (structs, and maps in their order).
 public interface RowSink {
-    /// Called at most once, before [#columns], if the result is probably not what the user wants. The warning is not
-    /// part of the result, so a sink that only writes the result ignores it.
+    /// Called at most once, before [#columns], if the result may lack rows or is probably not what the user wants. The
+    /// text has all warnings. It is not part of the result, so a sink that only writes the result ignores it.
     default void warning(String text) {}
 
     /// Called once, before the first row.

@@ -5,7 +5,6 @@ import static io.openwit.storage.QueryFailedException.Reason.TOO_LARGE;
 import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toSet;
 
-import io.opentelemetry.sdk.metrics.View;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.parquet.FileTimes;
@@ -19,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -26,14 +26,18 @@ import org.jspecify.annotations.Nullable;
 /// The files that one query reads. They have each row once that was acknowledged before, and are kept until the
 /// snapshot is closed. Used by one thread.
 ///
-/// The metadata of each file is verified, and all its bytes up to [#WHOLE_CHECK_BYTES]. Beyond that, the engine
-/// verifies the pages that it reads by the checksums of zstd.
+/// The smallest files are verified whole, up to [#WHOLE_CHECK_BYTES] together. In the others the large pages are
+/// skipped, because the engine verifies those that it reads by the checksums of zstd.
 final class Snapshot implements AutoCloseable {
     /// The engine needs about a minute to open this many files, and their names take heap.
     static final int MAX_FILES = 100_000;
 
     /// Reading this much from the page cache takes some 30 ms.
     static final long WHOLE_CHECK_BYTES = 128L << 20;
+
+    /// The warning names no batch, because the batch may be of another tenant.
+    static final String SET_ASIDE = "the answer may lack rows, because storage has set aside batches that it cannot"
+            + " convert; alarm " + StorageQuarantine.BATCH_ALARM + " tells the operator how to restore them";
 
     private static final Logger LOG = Logger.getLogger(Snapshot.class.getName());
 
@@ -59,29 +63,35 @@ final class Snapshot implements AutoCloseable {
     /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
     static Snapshot take(Store store, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
             throws QueryFailedException {
-        Snapshot snapshot = new Snapshot(store, needed, visible, deadlineNanos);
-        boolean isTaken = false;
-        try {
-            snapshot.fill();
-            isTaken = true;
-            return snapshot;
-        } catch (IOException e) {
-            throw cannotRead(e);
-        } finally {
-            if (!isTaken) {
-                snapshot.close();
+        while (true) {
+            Snapshot snapshot = new Snapshot(store, needed, visible, deadlineNanos);
+            boolean isTaken = false;
+            try {
+                snapshot.nanosLeft();
+                isTaken = snapshot.fill();
+                if (isTaken) {
+                    return snapshot;
+                }
+            } catch (IOException e) {
+                throw cannotRead(e);
+            } finally {
+                if (!isTaken) {
+                    snapshot.close();
+                }
             }
         }
     }
 
-    private void fill() throws IOException, QueryFailedException {
+    /// @return false if a gap has closed meanwhile. The snapshot may then have neither the damaged file nor the
+    ///     restored rows.
+    private boolean fill() throws IOException, QueryFailedException {
         if (store.gaps.alarmFor(this::needs).isPresent()) {
             store.closeSettledGaps(this::needs);
         }
         failAtGap();
-        Catalogue.View taken;
+        long closedGaps = store.gaps.closedCount();
         try (OpenLandings landings = OpenLandings.of(store, this::needs)) {
-            taken = landings.view();
+            Catalogue.View taken = landings.view();
             view = taken;
             list(taken);
             taken.keepOnly(files.stream().map(ParquetFile::path).collect(toSet()));
@@ -92,8 +102,9 @@ final class Snapshot implements AutoCloseable {
                 }
             }
         }
-        verify();
+        verifyAll();
         failAtGap();
+        return store.gaps.closedCount() == closedGaps;
     }
 
     /// Whether the partition may have rows that the query needs.
@@ -124,7 +135,7 @@ final class Snapshot implements AutoCloseable {
         nanosLeft();
     }
 
-    private void verify() throws IOException, QueryFailedException {
+    private void verifyAll() throws IOException, QueryFailedException {
         long left = WHOLE_CHECK_BYTES;
         for (ParquetFile file : files.stream().sorted(comparingLong(ParquetFile::bytes)).toList()) {
             left -= file.bytes();
@@ -190,13 +201,23 @@ final class Snapshot implements AutoCloseable {
         return left;
     }
 
+    /// A warning if needed rows may be in batches that cannot be converted.
+    Optional<String> warning() {
+        Predicate<DayPartition> wanted = partition -> needs(partition) && !store.retention.drops(partition.day());
+        boolean lacksRows = !needed.isEmpty() && store.quarantine.mayHaveRowsOf(wanted)
+                || landed.values().stream().flatMap(List::stream).anyMatch(copy -> copy.lacksRowsOf(wanted));
+        return lacksRows ? Optional.of(SET_ASIDE) : Optional.empty();
+    }
+
     /// The files with rows of a signal, and the times of each.
     Map<Path, FileTimes> files(Signal signal) {
         Map<Path, FileTimes> all = new LinkedHashMap<>();
         files.stream()
                 .filter(file -> file.partition().signal() == signal)
                 .forEach(file -> all.put(file.path(), file.times()));
-        landed.getOrDefault(signal, List.of()).forEach(copy -> all.put(copy.file(), copy.times()));
+        landed.getOrDefault(signal, List.of()).stream()
+                .filter(LandedCopies.Copy::hasRows)
+                .forEach(copy -> all.put(copy.file(), copy.times()));
         return all;
     }
 

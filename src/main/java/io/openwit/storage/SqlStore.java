@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
                             long nanosLeft = deadline - clocks.monotonicNanos();
                             throw StreamedResult.causeOfFailure(connection, statement, nanosLeft);
                         }
-                        answer(current, connection, views, statement, deadline, sink);
+                        answer(current, connection, views, statement, snapshot, deadline, sink);
                     } catch (SQLException e) {
                         replaceIfLost(current, e);
                         findDamage(snapshot, e);
@@ -166,20 +167,25 @@ final class SqlStore implements SqlQuery, AutoCloseable {
             DuckDBConnection connection,
             List<String> views,
             SqlStatement query,
+            Snapshot snapshot,
             long deadline,
             RowSink sink)
             throws SQLException, IOException, QueryFailedException {
         try (Statement statement = connection.createStatement()) {
             long nanosLeft = deadline - clocks.monotonicNanos();
             try (ResultSet result = StreamedResult.open(connection, statement, query, nanosLeft)) {
-                if (query.comparisonWarning().isPresent()) {
-                    sink.warning(query.comparisonWarning().get());
-                } else if (query.ordersTexts()) {
+                List<String> warnings = new ArrayList<>();
+                snapshot.warning().ifPresent(warnings::add);
+                query.comparisonWarning().ifPresent(warnings::add);
+                if (query.ordersTexts()) {
                     // The checks have a connection of their own, because they would end the streamed result.
                     try (DuckDBConnection second = current.connect()) {
                         createViews(second, views);
-                        query.warning(second, () -> deadline - clocks.monotonicNanos()).ifPresent(sink::warning);
+                        query.warning(second, () -> deadline - clocks.monotonicNanos()).ifPresent(warnings::add);
                     }
+                }
+                if (!warnings.isEmpty()) {
+                    sink.warning(String.join("; and ", warnings));
                 }
                 ResultRows rows = new ResultRows(allocator, result, query.localTimes());
                 long left = config.maxQueryRows();

@@ -9,22 +9,39 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The directory `quarantine/`: damaged files as they were found, and batches that could not be converted as they were
 /// sent. Only the operator deletes them. Thread-safe.
+///
+/// A note beside each batch names its partition, so that queries can be warned without reading rows that may end the
+/// process.
 final class StorageQuarantine {
     static final String BATCH_SUFFIX = ".arrows";
+    static final String BATCH_ALARM = "storage-batch-quarantined";
 
-    private static final String BATCH_ALARM = "storage-batch-quarantined";
+    private static final Logger LOG = Logger.getLogger(StorageQuarantine.class.getName());
+    private static final String NOTE_KIND = "partition";
+    private static final String NOTE_SUFFIX = "." + NOTE_KIND;
     private static final Pattern FILE_NUMBER = Pattern.compile("([0-9]{10})\\.(land|parquet)");
 
     private final Layout layout;
     private final Disk disk;
     private final Telemetry telemetry;
+
+    /// The partition of each batch that is here, by the name of its file; empty if its note is missing or damaged.
+    /// Changed under the lock, and read without it.
+    private final Map<String, Optional<DayPartition>> batches = new ConcurrentHashMap<>();
 
     StorageQuarantine(Layout layout, Telemetry telemetry) {
         this.layout = layout;
@@ -64,7 +81,9 @@ final class StorageQuarantine {
         disk.createDirectories(layout.quarantine());
         Path file = fileOf(batch.id());
         ByteBuffer end = ByteBuffer.allocate(8).putInt(0xffffffff).putInt(0).flip();
+        disk.replace(noteOf(Layout.nameOf(file)), CheckedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
         disk.replace(file, ByteBuffer.wrap(Schemas.schemaMessage(batch.signal())), sealed, end);
+        batches.put(Layout.nameOf(file), Optional.of(batch.partition()));
         raise(file + ": " + SqlGuard.oneLine(reason) + "; its " + batch.rows() + " rows are missing from SQL");
     }
 
@@ -72,17 +91,42 @@ final class StorageQuarantine {
         return disk.exists(fileOf(id));
     }
 
-    /// Lets the alarm stand as long as batches are here, and no longer.
+    /// Whether a batch that is here may belong to one of these partitions.
+    boolean mayHaveRowsOf(Predicate<DayPartition> partitions) {
+        return batches.values().stream().anyMatch(its -> its.isEmpty() || partitions.test(its.get()));
+    }
+
+    /// Finds out which batches are here. The alarm stands as long as there are any.
     synchronized void look() throws IOException {
-        List<String> batches = layout.names(layout.quarantine()).stream()
-                .filter(name -> name.endsWith(BATCH_SUFFIX))
-                .toList();
-        if (batches.isEmpty()) {
+        List<String> names = layout.names(layout.quarantine());
+        SortedSet<String> present =
+                new TreeSet<>(names.stream().filter(name -> name.endsWith(BATCH_SUFFIX)).toList());
+        batches.keySet().retainAll(present);
+        present.forEach(name -> batches.put(name, batches.getOrDefault(name, Optional.empty()).or(() -> noted(name))));
+        if (present.isEmpty()) {
             telemetry.alarms().clear(BATCH_ALARM);
         } else if (!telemetry.alarms().standing().containsKey(BATCH_ALARM)) {
-            raise(layout.quarantine().resolve(batches.getFirst()) + (batches.size() == 1 ? "" : " and others")
+            raise(layout.quarantine().resolve(present.first()) + (present.size() == 1 ? "" : " and others")
                     + " could not be converted; the rows are missing from SQL");
         }
+        for (String name : names) {
+            if (name.endsWith(NOTE_SUFFIX) && !present.contains(name.substring(0, name.lastIndexOf('.')))) {
+                disk.delete(layout.quarantine().resolve(name));
+            }
+        }
+    }
+
+    private Optional<DayPartition> noted(String batch) {
+        try {
+            return CheckedText.read(disk, noteOf(batch), NOTE_KIND, lines -> DayPartition.parse(lines.get(0)));
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "all queries are warned of {0}: {1}", new Object[] {batch, e.getMessage()});
+            return Optional.empty();
+        }
+    }
+
+    private Path noteOf(String batch) {
+        return layout.quarantine().resolve(batch + NOTE_SUFFIX);
     }
 
     private void raise(String finding) {

@@ -14,6 +14,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.duckdb.DuckDBConnection;
 import org.junit.jupiter.api.Test;
@@ -64,7 +66,7 @@ class DamagedAnswersTest {
         }
     }
 
-    /// A large query checks only the metadata of most files beforehand. Here the flip follows all checks.
+    /// A large query skips the large pages of most files in its checks. Here the flip follows all checks.
     @Test
     void theEngineNoticesAFlipInsideAPage() throws Exception {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir))) {
@@ -115,6 +117,31 @@ class DamagedAnswersTest {
 
             assertThatThrownBy(() -> storage.json(SUMS)).hasMessageContaining("alarm storage-parquet-damaged");
             assertThat(storage.telemetry.alarms().standing().toString()).contains(file + " has disappeared");
+        }
+    }
+
+    /// An earlier release kept no note beside such a batch, so its tenant and day are unknown.
+    @Test
+    void theWarningOfABatchInQuarantineComesTogetherWithOthers() throws Exception {
+        Files.createFile(Files.createDirectories(dir.resolve("quarantine")).resolve(id(9) + ".arrows"));
+        try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
+            put(storage, "acme", 1, 2);
+            List<String> warnings = new ArrayList<>();
+
+            storage.node.sql().query("select max(attributes['code']) from logs", Visible.ALL, new RowSink() {
+                @Override
+                public void warning(String text) {
+                    warnings.add(text);
+                }
+
+                @Override
+                public void columns(List<Column> columns) {}
+
+                @Override
+                public void row(List<Object> values) {}
+            });
+
+            assertThat(warnings).singleElement().asString().contains(Snapshot.SET_ASIDE, "ordered as texts");
         }
     }
 

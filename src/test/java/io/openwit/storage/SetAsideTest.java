@@ -6,14 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.disk.Attempts;
 import io.openwit.handoff.TestClocks;
+import io.openwit.model.TenantId;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Operation;
+import io.openwit.storage.LandingFile.Arrival;
+import io.openwit.storage.NeededTimes.Period;
 import io.openwit.storage.SteppedStore.Rows;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,16 +96,46 @@ class SetAsideTest {
         Path kept = SteppedStore.ROOT.resolve("quarantine/" + POISON.id("n1") + ".arrows");
         assertThat(process.bodies()).containsExactly("2-0");
         assertThat(process.alarms()).containsOnlyKeys("storage-batch-quarantined");
+        assertOnlyQueriesThatNeedThePoisonAreWarned();
         assertThat(process.land(POISON)).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
         disk = disk.afterKill();
         start();
         assertThat(process.alarms().get("storage-batch-quarantined")).contains(kept.toString(), "archive restore");
+        assertOnlyQueriesThatNeedThePoisonAreWarned();
 
         disk.delete(kept);
         process.land(POISON);
         process.keeper.step();
         assertThat(process.bodies()).containsExactlyInAnyOrder("1-0", "1-1", "2-0");
         assertThat(process.alarms()).isEmpty();
+        assertThat(isWarned(NeededTimes.ALL, "acme")).isFalse();
+        assertThat(SteppedStore.files(disk, process.store.layout.quarantine())).isEmpty();
+    }
+
+    private void assertOnlyQueriesThatNeedThePoisonAreWarned() throws QueryFailedException {
+        Period nextDay = Period.ALWAYS.from(SealedLogs.MIDNIGHT + Duration.ofDays(1).toNanos());
+        assertThat(isWarned(NeededTimes.ALL, "acme")).isTrue();
+        assertThat(isWarned(NeededTimes.ALL, "other")).isFalse();
+        assertThat(isWarned(new NeededTimes(Map.of("time", nextDay)), "acme")).isFalse();
+    }
+
+    private boolean isWarned(NeededTimes times, String tenant) throws QueryFailedException {
+        try (Snapshot snapshot = process.snapshot(times, Visible.only(new TenantId(tenant)))) {
+            return snapshot.warning().isPresent();
+        }
+    }
+
+    @Test
+    void aQueryIsWarnedOfABatchThatCannotBeConvertedWhileItIsStillLanded() throws Exception {
+        Arrival good = POISON.from("n1");
+        ByteBuffer tooFewRows = SealedLogs.of("acme", POISON.count() - 1, "1");
+        process.lander.offer(new Arrival(good.metadata(), good.json(), tooFewRows, POISON.time()), verdict -> {});
+        process.land(OTHER);
+
+        assertOnlyQueriesThatNeedThePoisonAreWarned();
+        SteppedStore.drain(process.converter);
+        assertOnlyQueriesThatNeedThePoisonAreWarned();
+        assertThat(process.bodies()).containsExactly("2-0");
     }
 
     @Test
