@@ -69,11 +69,17 @@ final class SqlCalls {
                             "list_concat", "list_cat", "array_concat", "array_cat", "list_append", "array_append",
                             "array_push_back", "array_push_front", "array_pop_back", "array_pop_front", "array_reverse",
                             "list_select", "array_select", "list_where", "array_where", "list_intersect",
-                            "array_intersect", "map_concat" -> first;
-                    case "list_prepend", "array_prepend" -> last;
+                            "array_intersect", "map_concat", "invoke", "constant_or_null", "bit_and", "bit_or",
+                            "bit_xor" -> first;
+                    case "list_prepend", "array_prepend", "cast_to_type" -> last;
+                    case "switch" -> {
+                        // The results are the second list of the map.
+                        List<Node> lists = arguments.size() > 1 ? SqlEdits.arguments(arguments.get(1)) : List.of();
+                        yield lists.isEmpty() ? Plain.UNKNOWN : comparisons.typeOf(lists.getLast()).item();
+                    }
                     case "flatten" -> first.item();
                     case "map" -> first.item() == Plain.TEXT ? new MapOf(last.item()) : Plain.UNKNOWN;
-                    case "json_keys" -> new ListOf(Plain.TEXT);
+                    case "json_keys", "struct_keys", "parse_path" -> new ListOf(Plain.TEXT);
                     case "list_has_any", "list_has_all", "array_has_any", "array_has_all", "&&", "@>", "<@" -> {
                         comparisons.compareLists(arguments.getFirst(), arguments.getLast());
                         yield Plain.UNKNOWN;
@@ -167,9 +173,12 @@ final class SqlCalls {
                                 : Plain.TEXT;
                     case "~~", "!~~", "~~*", "!~~*", "~~~", "^@", "like_escape", "not_like_escape", "ilike_escape",
                             "not_ilike_escape", "starts_with", "ends_with", "prefix", "suffix", "regexp_matches",
-                            "regexp_full_match", "to_json", "json_object", "json_array", "json_group_array",
-                            "json_group_object" -> Plain.UNKNOWN;
+                            "regexp_full_match" -> Plain.UNKNOWN;
+                    case "to_json", "json_quote", "json_object", "json_array", "json_group_array",
+                            "json_group_object" -> Plain.JSON;
                     case "instr", "strpos", "position", "len", "length", "strlen", "char_length" -> Plain.NUMBER;
+                    // Its arguments are times.
+                    case "strftime" -> null;
                     default -> SqlFunctions.returnsText(name) ? Plain.TEXT : null;
                 });
         if (type.isPresent() && !TAKE_BYTES.contains(name)) {
@@ -202,8 +211,10 @@ final class SqlCalls {
             case "make_timestamp", "make_timestamp_ms", "make_timestamp_ns" ->
                 arguments.size() == 1 ? Plain.UTC : Plain.WRITTEN_TIME;
             case "timezone" -> arguments.size() == 2 ? atTimeZone(call, arguments) : Plain.NUMBER;
-            // The digits of a formatted time have a fixed width, so their order as texts is right.
-            case "strftime" -> Plain.UNKNOWN;
+            // The digits of a formatted time have a fixed width, so their order as texts is right and needs no
+            // warning. With a decimal point, the text needs its type, or the engine would round it.
+            case "strftime" ->
+                arguments.stream().anyMatch(format -> literal(format).contains(".")) ? Plain.TEXT : Plain.UNKNOWN;
             case "age" -> Plain.INTERVAL;
             case "range", "generate_series" -> new ListOf(time.isTime() ? time : Plain.NUMBER);
             case "+", "-", "*", "/", "&", "|", "<<", ">>", "~", "xor", "add", "subtract", "multiply", "avg", "mean",

@@ -1,5 +1,6 @@
 package io.openwit.storage;
 
+import static io.openwit.storage.QueryFailedException.Reason.INVALID;
 import static io.openwit.storage.SqlEdits.arguments;
 import static io.openwit.storage.SqlEdits.literal;
 import static io.openwit.storage.SqlTree.folded;
@@ -19,13 +20,31 @@ import java.util.stream.Collectors;
 ///
 /// The expressions inside them must have been rewritten, so that `types` knows them.
 final class SqlColumns {
-    /// Maximum number of columns whose types are followed in one `select`. `select *, *` doubles them at each level.
-    static final int MAX_COLUMNS = 4096;
+    /// Maximum number of columns in one `select`, with the members of their structs. `select *, *` and
+    /// `select {p: a, q: a} as a` double them at each level.
+    private static final int MAX_COLUMNS = 4096;
 
     /// The patterns of `columns(…)` that are evaluated here. Others could keep Java's matcher busy for hours.
     private static final Pattern SIMPLE_PATTERN = Pattern.compile("[\\w.|^$]{0,200}");
 
     private SqlColumns() {}
+
+    /// @throws QueryFailedException the type has more than [#MAX_COLUMNS] columns or members
+    static void checkWidth(SqlType type) throws QueryFailedException {
+        if (width(type) > MAX_COLUMNS) {
+            throw new QueryFailedException(
+                    INVALID, "a `select` has more than " + MAX_COLUMNS + " columns and members of structs");
+        }
+    }
+
+    private static long width(SqlType type) {
+        return switch (type) {
+            case Row row -> Math.max(1, row.members().stream().mapToLong(member -> width(member.type())).sum());
+            case SqlType.ListOf(SqlType element) -> width(element);
+            case SqlType.MapOf(SqlType value) -> width(value);
+            case Plain _, SqlType.Local _, SqlType.AnyId _ -> 1;
+        };
+    }
 
     static boolean isColumnsCall(Node node) {
         return node.text("class").equals("STAR") && Boolean.TRUE.equals(node.get("columns"));

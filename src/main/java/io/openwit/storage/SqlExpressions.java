@@ -90,6 +90,7 @@ final class SqlExpressions {
         if (isTry) {
             comparisons.leaveTry();
         }
+        SqlColumns.checkWidth(type);
         comparisons.typed(node, type);
         return type;
     }

@@ -54,8 +54,7 @@ final class SqlGuard {
     /// SELECT.
     private static final String NOT_A_SELECT = "not implemented";
 
-    /// Maximum length of the text that a query passes to `json_serialize_sql`. The parser recurses without a limit, and
-    /// its tree doubles with each level of `case x when … when …` that is nested in `x`.
+    /// Maximum length of the text that a query passes to `json_serialize_sql`. The parser recurses without a limit.
     private static final int MAX_PARSED_CHARS = 256;
 
     private final Set<Signal> signals = EnumSet.noneOf(Signal.class);
@@ -187,9 +186,8 @@ final class SqlGuard {
                 if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
                     throw forbidden("the function " + oneLine(name) + " is not supported");
                 }
-                if (name.equals("json_serialize_sql") && !hasOnlyShortLiterals(node)) {
-                    throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS
-                            + " characters");
+                if (name.equals("json_serialize_sql") && node instanceof SqlTree.Node call) {
+                    checkParsedTexts(call);
                 }
                 if (Boolean.TRUE.equals(node.get("export_state"))) {
                     throw forbidden("EXPORT_STATE is not supported");
@@ -204,11 +202,14 @@ final class SqlGuard {
         }
     }
 
-    private static boolean hasOnlyShortLiterals(Map<?, ?> call) {
-        return call instanceof SqlTree.Node node
-                && SqlEdits.arguments(node).stream()
-                        .allMatch(argument -> argument.text("class").equals("CONSTANT")
-                                && SqlEdits.literal(argument).length() <= MAX_PARSED_CHARS);
+    private static void checkParsedTexts(SqlTree.Node call) throws QueryFailedException {
+        for (SqlTree.Node argument : SqlEdits.arguments(call)) {
+            String text = SqlEdits.literal(argument);
+            if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
+                throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
+            }
+            SqlText.checkCopies(text);
+        }
     }
 
     private static boolean isQualified(Map<?, ?> node) {

@@ -189,9 +189,9 @@ final class SqlRewriter {
         boolean inOrder = true;
         for (Node item : query.nodes("select_list")) {
             Row ofItem = item.text("class").equals("STAR") ? star(item, query, scope) : item(item, scope);
-            boolean fits = columns.size() + ofItem.members().size() <= SqlColumns.MAX_COLUMNS;
-            columns.addAll(fits ? ofItem.members() : List.of());
-            inOrder &= fits && ofItem.inOrder();
+            columns.addAll(ofItem.members());
+            inOrder &= ofItem.inOrder();
+            SqlColumns.checkWidth(new Row(columns, inOrder));
         }
         expressions.visit(query.get("where_clause"), scope, Stage.ROWS);
         expressions.visit(query.get("group_expressions"), scope, Stage.ROWS);

@@ -52,12 +52,14 @@ record SqlStatement(
     private static final Pattern EXPLAIN = Pattern.compile("(?i)^\\s*explain\\s+(?!analyze\\b)");
 
     /// @param sql the statement as the user wrote it
-    /// @throws QueryFailedException the statement is not valid SQL, or uses something that is not allowed
+    /// @throws QueryFailedException the statement is not valid SQL, uses something that is not allowed, or grows too much
     static SqlStatement read(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
         Matcher explain = EXPLAIN.matcher(sql);
         String prefix = explain.find() ? explain.group() : "";
+        SqlText.checkCopies(sql);
         Node tree = parse(connection, sql.substring(prefix.length()));
         Set<Signal> views = SqlGuard.viewsOf(tree);
+        SqlCopies.check(tree);
         SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression));
         Set<String> localTimes =
                 rewriter.rewrite(tree.nodes("statements").getFirst().node("node"));
@@ -70,6 +72,7 @@ record SqlStatement(
         if (!rewriter.hasChanged()) {
             return new SqlStatement(views, sql, localTimes, times, orders, rewriter.warning());
         }
+        SqlCopies.check(tree);
         String text = write(connection, tree);
         // The guard also checks the new text, so that an error in the engine's translation cannot open a way around it.
         Set<Signal> viewsOfText = SqlGuard.viewsOf(parse(connection, text));

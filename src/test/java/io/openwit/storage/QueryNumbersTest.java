@@ -167,6 +167,19 @@ class QueryNumbersTest {
         assertThat(storage.json(sql)).isEqualTo("[\n{\"v\":\"0\"}\n]\n");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "path_join(body)", "json_pretty(body)", "json_normalize(body)", "parse_path(body)[1]", "to_json(body)",
+                "invoke(lambda x: body, 1)", "switch(flags, map {30: '0.4'})", "cast_to_type(0.4, body)",
+                "strftime(time + interval '400 milliseconds', '%S.%g')"
+            })
+    void theTextThatAFunctionReturnsIsNotRounded(String text) throws QueryFailedException {
+        String sql = "select X = 0 as zero, X > 0 as positive from logs where body = '0.4'".replace("X", text);
+
+        assertThat(storage.json(sql)).contains("{\"zero\":false,\"positive\":true}");
+    }
+
     @Test
     void aComparisonKeepsTheNameOfItsColumnAndCanBeGrouped() throws QueryFailedException {
         assertThat(storage.json("select attributes['n'] = 30, count(*) as n from logs"
@@ -192,7 +205,7 @@ class QueryNumbersTest {
 
     @Test
     void copiesOfNestedComparisonsAreLimited() {
-        String sql = "select " + "nullif(".repeat(30) + "body" + ", 1)".repeat(30) + " from logs";
+        String sql = "select " + "nullif(".repeat(12) + "body" + ", 1)".repeat(12) + " from logs";
 
         assertThatThrownBy(() -> storage.json(sql)).hasMessageContaining("too many nested comparisons");
     }

@@ -209,6 +209,9 @@ class SqlGuardTest {
 
     /// Runs on a virtual thread and on a platform thread with the default stack size. A parser that recurses too deeply
     /// would kill the process.
+    ///
+    /// The statements that pass the parser and the guard are planned, and the optimizer needs seconds to order dozens
+    /// of joins. Positional joins are nested as deeply, but have a fixed order.
     @Test
     void howeverDeepAStatementIsNestedItIsAnsweredOrRefused() throws Exception {
         int answered = 0;
@@ -231,6 +234,7 @@ class SqlGuardTest {
     }
 
     private static List<String> nested(int depth) {
+        int joins = depth < 100 ? 4 : depth;
         return List.of(
                 "select " + "(".repeat(depth) + "1" + ")".repeat(depth),
                 "select " + "not ".repeat(depth) + "true",
@@ -241,14 +245,15 @@ class SqlGuardTest {
                 "select 1 from " + "(select * from ".repeat(depth) + "logs" + ")".repeat(depth),
                 "select 1" + " union all select 1".repeat(depth / 10),
                 "select null::" + "struct(a ".repeat(depth) + "int" + ")".repeat(depth),
-                "select 1 from traces" + ", traces".repeat(depth),
-                "select 1 from traces" + " natural join traces".repeat(depth),
+                "select 1 from traces" + " positional join (select 1)".repeat(depth),
+                "select 1 from traces" + ", traces".repeat(joins),
+                "select 1 from traces" + " natural join traces".repeat(joins),
                 "select 1" + "::int".repeat(depth),
                 "select " + "- ".repeat(depth) + "1",
                 "select 1" + " is null".repeat(depth),
                 "select timestamp '2026-01-01'" + " at time zone 'UTC'".repeat(depth),
                 "select now()" + " at time zone 'Asia/Tokyo'".repeat(depth),
-                "select now()" + ", now()".repeat(depth),
+                "select now()" + ", now()".repeat(depth / 10),
                 "select " + "(select ".repeat(depth) + "now()" + ")".repeat(depth),
                 "select 1 where now() > '2026-01-01'" + " and now() > '2026-01-01'".repeat(depth),
                 "select now()" + "::timestamptz".repeat(depth),
