@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /// Converts texts where they meet numbers, times or ids. The functions that it inserts are in `sql/macros.sql`.
@@ -32,6 +34,12 @@ import java.util.stream.IntStream;
 final class SqlComparisons {
     /// Each integer below this size has a double of its own.
     private static final double EXACT_DOUBLES = 0x1p53;
+
+    /// A number with a decimal point or an exponent.
+    private static final Pattern FRACTION = Pattern.compile("\\s*[+-]?(?=\\.?\\d)[\\d_]*+(?=[.eE])[\\d_.eE+-]+\\s*");
+
+    /// Maximum number of operands of an `in` that [#compareByEngineType] copies. A longer one is left to the engine.
+    private static final int MAX_COPIED_OPERANDS = 1000;
 
     /// The parameter of inserted lambdas. In `having`, an alias of the query with the same name would hide it.
     private static final String ELEMENT = "openwit_element";
@@ -121,7 +129,51 @@ final class SqlComparisons {
 
     private boolean comparesNumbers(List<Node> operands) {
         return commonType(operands) == Plain.NUMBER
-                && operands.stream().anyMatch(operand -> mayBeText(operand) && !SqlEdits.isText(operand));
+                && operands.stream().anyMatch(operand -> mayBeText(operand) && mayBeRounded(operand));
+    }
+
+    /// The engine converts other literal texts without a loss, or refuses them.
+    private static boolean mayBeRounded(Node text) {
+        return !SqlEdits.isText(text) || FRACTION.matcher(literal(text)).matches();
+    }
+
+    /// Makes an equality of a value of unknown type with literal numbers compare numbers if the value is a text. The
+    /// engine knows the type, and drops the other branch when it plans the query. It refuses `<` and `>` for a text.
+    ///
+    /// @param comparison a comparison or an `in` whose operands have been made comparable
+    void compareByEngineType(Node comparison) throws QueryFailedException {
+        List<Node> operands = operands(comparison);
+        List<Node> unknown = operands.stream().filter(operand -> !SqlEdits.isNumber(operand)).toList();
+        if (unknown.size() != 1
+                || typeOf(unknown.getFirst()) != Plain.UNKNOWN
+                || isNoText(unknown.getFirst())
+                || operands.size() < 2
+                || operands.size() > MAX_COPIED_OPERANDS
+                || isOrder(comparison.text("type"))) {
+            return;
+        }
+        Node ofText = edits.copy(comparison.with("alias", ""));
+        for (Node operand : operands(ofText)) {
+            edits.wrap(operand, "openwit_exact_or_nan");
+        }
+        Node isText = Node.of(
+                "class", "COMPARISON",
+                "type", "COMPARE_EQUAL",
+                "left", call("typeof", edits.copy(unknown.getFirst())),
+                "right", text("VARCHAR"));
+        edits.replace(comparison, old -> call("if", isText, ofText, old));
+    }
+
+    private static List<Node> operands(Node comparison) {
+        return comparison.containsKey("left")
+                ? List.of(comparison.node("left"), comparison.node("right"))
+                : comparison.nodes("children");
+    }
+
+    /// Whether the form of an expression of unknown type shows that it is a null, a truth value or several columns.
+    private static boolean isNoText(Node operand) {
+        return Set.of("CONSTANT", "COMPARISON", "CONJUNCTION", "BETWEEN").contains(operand.text("class"))
+                || SqlTree.find(operand, _ -> true, SqlEdits::isUnpack).isPresent();
     }
 
     private boolean mayBeText(Node operand) {

@@ -191,6 +191,7 @@ final class SqlExpressions {
             orders.note(operands, scope, stage);
         }
         comparisons.compare(node.text("type"), operands);
+        comparisons.compareByEngineType(node);
         return Plain.UNKNOWN;
     }
 
@@ -199,6 +200,7 @@ final class SqlExpressions {
         return switch (node.text("type")) {
             case "COMPARE_IN", "COMPARE_NOT_IN" -> {
                 comparisons.compareIn(node);
+                comparisons.compareByEngineType(node);
                 yield Plain.UNKNOWN;
             }
             case "OPERATOR_COALESCE" -> comparisons.unite(children);

@@ -180,6 +180,37 @@ class QueryNumbersTest {
         assertThat(storage.json(sql)).contains("{\"zero\":false,\"positive\":true}");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "list_zip([body], [body])[1][1]", "struct_insert({a: body}, b := 1).a", "map {1: body}[1]",
+                "from_json(to_json({a: body}), '{\"a\": \"varchar\"}').a", "(select (body, 1)[1])"
+            })
+    void aTextWhoseTypeOnlyTheEngineKnowsIsNotRounded(String text) throws QueryFailedException {
+        for (String condition : List.of("X = 30", "30 = X", "X in (30, -7)", "not X != 30", "X not in (30) is false")) {
+            String sql = "select string_agg(body, ' ' order by time) as b from logs where " + condition;
+
+            assertThat(storage.json(sql.replace("X", text))).as(condition).contains("\"30 30.0 3.0E1\"");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"true", "1::variant", "1::bit", "1", "'1.0'"})
+    void aValueWhoseTypeOnlyTheEngineKnowsKeepsItsEquality(String value) throws QueryFailedException {
+        String rows = " from (select struct_insert({a: 0}, b := " + value + ").b as v)";
+
+        assertThat(storage.json("select v = 1, max(v) in (1, 2) as m" + rows + " group by v = 1 having min(v) != 2"))
+                .contains("{\"(v = 1)\":true,\"m\":true}");
+        assertThat(storage.json("select columns(*) = 1" + rows)).contains("{\"v\":true}");
+    }
+
+    @Test
+    void aLiteralTextIsNotRoundedEither() throws QueryFailedException {
+        assertThat(storage.json("select distinct flags = '29.6' as a, flags in ('30.4', '7') as b, flags > '29.6' as c,"
+                        + " flags = '3.0e1' as d, flags = '30' as e from logs"))
+                .contains("{\"a\":false,\"b\":false,\"c\":true,\"d\":true,\"e\":true}");
+    }
+
     @Test
     void aComparisonKeepsTheNameOfItsColumnAndCanBeGrouped() throws QueryFailedException {
         assertThat(storage.json("select attributes['n'] = 30, count(*) as n from logs"
