@@ -50,6 +50,9 @@ public final class Dictionary {
 
     private int mark;
 
+    /// Takes what [#prefetch] reads, so that the compiler keeps the reads.
+    private long prefetched;
+
     Dictionary(MendedTexts mended) {
         this(mended, false);
     }
@@ -129,6 +132,19 @@ public final class Dictionary {
             slot = slot + 1 & mask;
         }
         return enter(bytes, from, length, NO_SLOT, 0);
+    }
+
+    /// Loads the slots of strings into the processor's cache. Look-ups in a large table wait for memory one after
+    /// another, whereas these reads wait side by side.
+    ///
+    /// @param starts where each of `count` strings begins in `bytes`, and where the last one ends
+    public void prefetch(byte[] bytes, int[] starts, int count) {
+        long[] table = slots;
+        long read = prefetched;
+        for (int i = 0; i < count; i++) {
+            read ^= table[hash(bytes, starts[i], starts[i + 1] - starts[i]) & table.length - 1];
+        }
+        prefetched = read;
     }
 
     /// Finds or enters the strings of a block from `first` to `end`, as [#index] does.

@@ -276,6 +276,7 @@ final class ChunkBuilder {
         for (int i = 0; i < count; i++) {
             numbers[ids[i]] = 0;
         }
+        dictionary.prefetch(next.textBytes, next.textOffsets, next.texts);
         for (int text = 0; text < next.texts; text++) {
             if (numbers[text] != UNUSED) {
                 numbers[text] = number(next, text);
