@@ -35,8 +35,12 @@
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
     <soak.seconds>8</soak.seconds>
-    <!-- Tags of JUnit: what only the profile `deep` runs. -->
-    <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | deep</tests.excluded>
+    <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
+    <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
+    <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
+    <openwit.nightly>false</openwit.nightly>
+    <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. -->
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</tests.jit>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
     <test.minutes>12</test.minutes>
 
@@ -198,8 +202,8 @@
       <groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId>
       <version>1.11.0-alpha</version><scope>test</scope>
     </dependency>
-    <!-- The registry that Spring Boot applications send metrics with. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
+    <!-- The registry that Spring Boot applications send metrics with. -->
     <dependency>
       <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId>
       <version>1.18.0</version><scope>test</scope>
@@ -338,15 +342,16 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -Xmx2g -XX:+ExitOnOutOfMemoryError</argLine>
-          <!-- The second Kafka client runs only the tests of what a client does. The profile `deep` runs all with both. -->
+          <argLine>${jvm.flags} ${tests.jit} -Xmx2g -XX:+ExitOnOutOfMemoryError</argLine>
+          <!-- The second Kafka client runs only the tests of what a client does. `nightly` runs all with both. -->
           <excludedGroups>${tests.excluded}</excludedGroups>
-          <!-- Most of the time goes into waiting for processes: three test classes at a time. -->
+          <!-- Three test classes at a time keep two cores busy while one of them waits for a process. -->
           <forkCount>3</forkCount>
           <reuseForks>true</reuseForks>
           <!-- From the end of the alphabet on: the two longest classes, of Kafka, mostly wait, and stand there. So others run beside them. -->
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
+            <openwit.nightly>${openwit.nightly}</openwit.nightly>
             <openwit.fuzz.runs>${fuzz.runs}</openwit.fuzz.runs>
             <jqwik.tries.default>${property.tries}</jqwik.tries.default>
             <simulation.seeds>${simulation.seeds}</simulation.seeds>
@@ -487,10 +492,20 @@
         </plugins>
       </build>
     </profile>
-    <!-- What takes too long for every build: `mvn verify -Pdeep`, or `-Pdeep -Dfuzz.runs=3000000`. -->
+    <!-- Every test with all its repetitions. -->
+    <profile>
+      <id>nightly</id>
+      <properties>
+        <openwit.nightly>true</openwit.nightly>
+        <tests.excluded>none</tests.excluded>
+      </properties>
+    </profile>
+    <!-- `nightly` with hours of fuzzing, simulation and soak test. `-Dfuzz.runs=3000000` makes it longer still. -->
     <profile>
       <id>deep</id>
       <properties>
+        <openwit.nightly>true</openwit.nightly>
+        <tests.jit>-XX:+TieredCompilation</tests.jit>
         <fuzz.runs>500000</fuzz.runs>
         <property.tries>20000</property.tries>
         <simulation.seeds>2000000</simulation.seeds>

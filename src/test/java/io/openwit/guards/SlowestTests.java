@@ -7,14 +7,18 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
-/// Prints the test classes that took longest, from the reports that Surefire wrote. `mvn verify` calls it at its end.
+/// Prints the test classes that took the most CPU time, from [CpuTimes] and the reports that Surefire wrote. `mvn verify`
+/// calls it at its end.
 public final class SlowestTests {
     private static final int SHOWN = 20;
 
@@ -47,15 +51,34 @@ public final class SlowestTests {
                 }
             }
         }
-        suites.sort(Comparator.comparingDouble(Suite::seconds).reversed());
+        Map<String, Double> cpuSeconds = cpuSeconds(start);
+        ToDoubleFunction<Suite> cpu = suite -> cpuSeconds.getOrDefault(suite.name, 0.0);
         System.out.printf(
                 Locale.ROOT,
-                "%,d tests in %d classes. The slowest classes:%n",
+                "%,d tests in %d classes took %.1f minutes of CPU time. The most expensive classes:%n",
                 suites.stream().mapToInt(Suite::tests).sum(),
-                suites.size());
+                suites.size(),
+                suites.stream().mapToDouble(cpu).sum() / 60);
         suites.stream()
+                .sorted(Comparator.comparingDouble(cpu).reversed())
                 .limit(SHOWN)
                 .forEach(suite -> System.out.printf(
-                        Locale.ROOT, "%7.1f s  %4d tests  %s%n", suite.seconds, suite.tests, suite.name));
+                        Locale.ROOT,
+                        "%7.1f s of CPU %7.1f s %4d tests  %s%n",
+                        cpu.applyAsDouble(suite),
+                        suite.seconds,
+                        suite.tests,
+                        suite.name));
+    }
+
+    private static Map<String, Double> cpuSeconds(Instant start) throws IOException {
+        Map<String, Double> seconds = new HashMap<>();
+        for (String line : Files.readAllLines(Path.of(CpuTimes.FILE))) {
+            String[] fields = line.split(" ", -1);
+            if (Long.parseLong(fields[0]) >= start.toEpochMilli()) {
+                seconds.merge(fields[1], Long.parseLong(fields[2]) / 100.0, Double::sum);
+            }
+        }
+        return seconds;
     }
 }

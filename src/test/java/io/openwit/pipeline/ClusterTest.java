@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +57,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("deep")
+    @Tag(Effort.NIGHTLY)
     void aNodeThatWasPausedTakesRowsAgain() throws Exception {
         try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK)) {
             ClusterEvents events = new ClusterEvents(cluster);
@@ -75,7 +76,7 @@ class ClusterTest {
 
     /// The program [NetworkFaults] runs in a network namespace, so that its traffic never leaves it.
     @Test
-    @Tag("deep")
+    @Tag(Effort.NIGHTLY)
     void aNodeThatLosesItsNetworkIsLeftOutAndTakesRowsAgain() throws Exception {
         Needs.tool("ip", "iproute2");
         try (Namespaces namespaces = Namespaces.create()) {

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadOptions;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageConfig;
@@ -30,7 +31,7 @@ class RerouteTest {
 
     /// Every `mvn verify` has the same with more nodes: [ClusterTest].
     @Test
-    @Tag("deep")
+    @Tag(Effort.NIGHTLY)
     void rowsGoPastNodesThatAreLostAndAreStoredOnce() throws Exception {
         long seed = System.nanoTime();
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0)

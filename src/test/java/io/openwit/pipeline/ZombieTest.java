@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.ingest.Tenure;
 import io.openwit.load.LoadOptions;
@@ -33,7 +34,7 @@ class ZombieTest {
     Path directory;
 
     @Test
-    @Tag("deep")
+    @Tag(Effort.NIGHTLY)
     void underLoadEveryRowIsStoredOnce() throws Exception {
         long seed = System.nanoTime();
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);

@@ -1,0 +1,37 @@
+package io.openwit.guards;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+
+/// How much a test repeats itself. `mvn verify` runs a sample, and the profiles `nightly` and `deep` run everything.
+public final class Effort {
+    /// The JUnit tag of tests that only those profiles run.
+    public static final String NIGHTLY = "nightly";
+
+    /// Selects the samples of a build. `-Dopenwit.seed=N` selects others.
+    public static final long SEED = Long.getLong("openwit.seed", 1);
+
+    private static final boolean IS_FULL = Boolean.getBoolean("openwit.nightly");
+
+    private Effort() {}
+
+    /// Chooses a number of repetitions, or a size.
+    public static int of(int inBuild, int nightly) {
+        return IS_FULL ? nightly : inBuild;
+    }
+
+    /// Draws `inBuild` of the cases by [#SEED], and keeps their order. A nightly run gets all cases.
+    public static <T> List<T> sample(List<T> cases, int inBuild) {
+        if (IS_FULL || cases.size() <= inBuild) {
+            return cases;
+        }
+        List<Integer> places = new ArrayList<>();
+        for (int place = 0; place < cases.size(); place++) {
+            places.add(place);
+        }
+        Collections.shuffle(places, new Random(SEED));
+        return places.stream().limit(inBuild).sorted().map(cases::get).toList();
+    }
+}
