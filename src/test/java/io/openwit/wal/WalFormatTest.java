@@ -28,9 +28,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// This program writes exactly the bytes of the example in `docs/wal.md`.
+/// This program writes exactly the bytes of the example in `docs/internals/wal.md`.
 class WalFormatTest {
-    private static final Path CHAPTER = Path.of("docs/wal.md");
+    private static final Path CHAPTER = Path.of("docs/internals/wal.md");
 
     /// A block of the example: its first line names the file and its length.
     private static final Pattern BLOCK = Pattern.compile("(?s)```\\n(\\S+), (\\d+) bytes\\n(.*?)```");
@@ -61,7 +61,7 @@ class WalFormatTest {
             byte[] written = bytesOf(dir.resolve(name));
             assertThat(written).as(name).hasSameSizeAs(bytes);
             int differs = Arrays.mismatch(bytes, written);
-            assertThat(differs).as("%s differs from docs/wal.md at %04x", name, differs).isEqualTo(-1);
+            assertThat(differs).as("%s differs from docs/internals/wal.md at %04x", name, differs).isEqualTo(-1);
         });
     }
 
