@@ -255,10 +255,6 @@
       <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId>
       <version>${jmh.version}</version><scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId>
-      <version>1.5.0</version><scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

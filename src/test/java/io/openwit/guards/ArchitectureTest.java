@@ -1,141 +1,128 @@
 package io.openwit.guards;
 
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Enforces the table of packages in ARCHITECTURE.md: which package may use which others, and which libraries.
+/// Enforces the section "Packages" of ARCHITECTURE.md: which package may use which others, libraries, threads and
+/// clocks. Packages are named without `io.openwit.`.
 class ArchitectureTest {
     private static final String BASE = "io.openwit.";
 
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.openwit");
+    /// The "may use" cell of a package that may use all packages, and all libraries except [#EXCLUSIVE].
+    private static final String EVERYTHING = "everything";
 
-    /// Each package with the other packages that it may use. Packages in [#TOP] may use everything, and no other
-    /// package may use them.
-    private static final Map<String, List<String>> MAY_USE = rooms();
-
-    private static final List<String> TOP = List.of("node", "cli", "bench", "demo");
-
-    private static Map<String, List<String>> rooms() {
-        Map<String, List<String>> table = new LinkedHashMap<>();
-        table.put("model", List.of());
-        table.put("telemetry", List.of("model"));
-        table.put("disk", List.of("model"));
-        table.put("reload", List.of("model", "telemetry"));
-        table.put("tls", List.of("reload", "model", "telemetry"));
-        table.put("columnar", List.of("model"));
-        table.put("otlp", List.of("model", "columnar"));
-        table.put("otlp.json", List.of("otlp", "columnar", "model"));
-        table.put("otlp.write", List.of("otlp", "otlp.json", "columnar", "model"));
-        table.put("flight", List.of("model"));
-        table.put("source", List.of());
-        table.put("source.grpc", List.of("source", "gateway", "bulk", "otlp", "tls", "model", "telemetry"));
-        table.put("source.http", List.of("source", "gateway", "otlp", "tls", "model", "telemetry"));
-        table.put("source.kafka", List.of("gateway", "deadletter", "model", "telemetry"));
-        table.put("gateway", List.of("otlp", "otlp.json", "otlp.write", "columnar", "reload", "model", "telemetry"));
-        table.put("bulk", List.of("tls", "model", "telemetry"));
-        table.put("ingest", List.of("wal", "disk", "model", "telemetry"));
-        table.put("wal", List.of("disk", "model", "telemetry"));
-        table.put(
-                "archive",
-                List.of("wal", "disk", "columnar", "handoff", "metastore", "model", "telemetry"));
-        table.put("handoff", List.of("wal", "disk", "flight", "columnar", "deadletter", "tls", "model", "telemetry"));
-        table.put("metastore", List.of("wal", "control", "model", "telemetry"));
-        table.put("deadletter", List.of("disk", "model", "telemetry"));
-        table.put("control", List.of("model", "telemetry"));
-        table.put("control.gossip", List.of("model", "telemetry"));
-        table.put("parquet", List.of("disk", "columnar", "model"));
-        table.put("storage", List.of("disk", "flight", "columnar", "parquet", "tls", "model", "telemetry"));
-        table.put("admin", List.of("tls", "model", "telemetry"));
-        table.put("config", List.of("archive", "handoff", "source.kafka", "otlp", "reload", "model"));
-        table.put("load", List.of("tls", "model"));
-        return table;
-    }
-
-    /// Each library with the packages that may use it.
+    /// Each library with the packages that may use it. A home includes its sub-packages.
     private static final Map<String, List<String>> HOMES = Map.ofEntries(
-            Map.entry("org.apache.arrow..", List.of("columnar", "flight", "handoff", "archive", "parquet", "storage")),
-            Map.entry("io.grpc..", List.of("tls", "source.grpc", "bulk", "flight", "handoff", "storage", "load")),
-            Map.entry("com.google.protobuf..", List.of("otlp", "bulk", "flight", "load")),
-            Map.entry("org.apache.kafka..", List.of("source.kafka", "load")),
-            Map.entry("io.scalecube..", List.of("control.gossip")),
-            Map.entry("java.sql..", List.of("metastore", "storage")),
-            Map.entry("org.duckdb..", List.of("storage")),
-            Map.entry("org.apache.parquet..", List.of("parquet")),
-            Map.entry("org.eclipse.jetty..", List.of("tls", "source.http", "admin")),
-            Map.entry("org.snakeyaml..", List.of("config")),
-            Map.entry("picocli..", List.of("cli")));
+            Map.entry("org.apache.arrow", List.of("columnar", "flight", "handoff", "archive", "parquet", "storage")),
+            Map.entry("io.grpc", List.of("tls", "source.grpc", "bulk", "flight", "handoff", "storage", "load")),
+            Map.entry("com.google.protobuf", List.of("otlp", "bulk", "flight", "load")),
+            Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
+            Map.entry("io.scalecube", List.of("control.gossip")),
+            Map.entry("java.sql", List.of("metastore", "storage")),
+            Map.entry("org.duckdb", List.of("storage")),
+            Map.entry("org.apache.parquet", List.of("parquet")),
+            Map.entry("org.eclipse.jetty", List.of("tls", "source.http", "admin")),
+            Map.entry("org.snakeyaml", List.of("config")),
+            Map.entry("picocli", List.of("cli")));
 
-    @Test
-    void everyClassStandsInARoomOfTheTable() {
-        TreeSet<String> strangers = new TreeSet<>();
-        for (JavaClass type : CLASSES) {
-            String room = type.getPackageName().substring("io.openwit".length());
-            if (room.isEmpty() || !MAY_USE.containsKey(room.substring(1)) && !TOP.contains(room.substring(1))) {
-                strangers.add(type.getName());
-            }
+    private static final Set<String> EXCLUSIVE = Set.of("org.snakeyaml", "picocli");
+
+    /// The members of the JDK that read a system clock or create threads, as [CompiledClass#members] names them.
+    private static final Pattern CLOCK_OR_THREAD = Pattern.compile(String.join(
+            "|",
+            "java\\.lang\\.System#(currentTimeMillis|nanoTime)\\(.*",
+            "java\\.time\\..*#(now|dateNow)\\((?!Ljava/time/Clock;).*",
+            "java\\.time\\.(Clock|InstantSource)#(system|tick[A-Z]).*",
+            "java\\.util\\.(Date|GregorianCalendar)#<init>\\(\\).*",
+            "java\\.util\\.Calendar#getInstance.*",
+            "java\\.lang\\.Thread#(<init>|ofVirtual|ofPlatform|startVirtualThread)\\(.*",
+            "java\\.util\\.(Timer|concurrent\\.(\\w*ThreadPoolExecutor|ForkJoinPool))#(<init>|commonPool)\\(.*",
+            "java\\.util\\.concurrent\\.Executors#.*",
+            "java\\.util\\.concurrent\\.CompletableFuture#\\w+Async\\((?!.*/Executor;).*",
+            "java\\.lang\\.ref\\.Cleaner#create\\(\\).*"));
+
+    private static List<CompiledClass> classes;
+    private static List<String> document;
+
+    /// Each package of the table with its "may use" cell.
+    private static final Map<String, List<String>> MAY_USE = new TreeMap<>();
+
+    /// Each package of the code with the other packages that it uses, and with one use as an example.
+    private static final Map<String, Map<String, String>> USES = new TreeMap<>();
+
+    @BeforeAll
+    static void readDocumentAndClasses() throws IOException {
+        document = Files.readAllLines(Path.of("ARCHITECTURE.md"));
+        document.stream()
+                .dropWhile(line -> !line.equals("| package | responsibility | may use |"))
+                .skip(2)
+                .takeWhile(line -> line.startsWith("|"))
+                .map(line -> line.split("\\|"))
+                .forEach(cells -> quotedIn(cells[1]).forEach(name -> MAY_USE.put(name, listIn(cells[3]))));
+
+        classes = CompiledClass.allIn(Path.of("target/classes/io/openwit"));
+        for (CompiledClass type : classes) {
+            Map<String, String> used = USES.computeIfAbsent(packageOf(type.name()), _ -> new TreeMap<>());
+            type.types().stream()
+                    .filter(other -> other.startsWith(BASE))
+                    .forEach(other -> used.putIfAbsent(packageOf(other), type.name() + " uses " + other));
+            used.remove(packageOf(type.name()));
         }
-
-        assertThat(strangers).isEmpty();
-        assertThat(MAY_USE.keySet()).allSatisfy(room -> assertThat(CLASSES.containPackage(BASE + room))
-                .as("room " + room + " is in the table and has a class")
-                .isTrue());
     }
 
     @Test
-    void aRoomUsesOnlyTheRoomsThatTheTableNames() {
+    void tableListsExactlyThePackagesOfTheCode() {
+        assertThat(MAY_USE.keySet()).containsExactlyInAnyOrderElementsOf(USES.keySet());
+        assertThat(MAY_USE.values().stream().flatMap(List::stream).filter(name -> !name.equals(EVERYTHING)))
+                .isSubsetOf(USES.keySet());
+    }
+
+    @Test
+    void packageUsesOnlyThePackagesThatTheTableNames() {
+        List<String> common = quotedIn(lineWith("Every package may use"));
         List<String> broken = new ArrayList<>();
-        MAY_USE.forEach((room, allowed) -> {
-            List<String> forbidden = new ArrayList<>(MAY_USE.keySet());
-            forbidden.addAll(TOP);
-            forbidden.remove(room);
-            forbidden.removeAll(allowed);
-            String[] packages = forbidden.stream().map(name -> BASE + name).toArray(String[]::new);
-            noClasses()
-                    .that()
-                    .resideInAPackage(BASE + room)
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(packages)
-                    .evaluate(CLASSES)
-                    .getFailureReport()
-                    .getDetails()
-                    .forEach(broken::add);
-        });
+        USES.forEach((user, used) -> used.forEach((name, example) -> {
+            if (!common.contains(name) && !mayUse(user, name) && !mayUse(user, EVERYTHING)) {
+                broken.add(example);
+            }
+        }));
 
         assertThat(broken).isEmpty();
     }
 
     @Test
-    void roomsHaveNoCycles() {
-        slices().matching("io.openwit.(**)").should().beFreeOfCycles().check(CLASSES);
+    void packagesHaveNoCycles() {
+        Set<String> acyclic = new TreeSet<>();
+        USES.keySet().forEach(name -> assertNoCycle(name, new ArrayList<>(), acyclic));
     }
 
     @Test
     void noTwoClassesHaveOneName() {
-        Map<String, List<String>> byName = CLASSES.stream()
-                .filter(JavaClass::isTopLevelClass)
-                .filter(type -> !type.getSimpleName().equals("package-info"))
-                .collect(groupingBy(JavaClass::getSimpleName, mapping(JavaClass::getPackageName, toList())));
+        Map<String, List<String>> byName = classes.stream()
+                .map(CompiledClass::name)
+                .filter(name -> !name.contains("$") && !name.endsWith("package-info"))
+                .collect(groupingBy(
+                        name -> name.substring(name.lastIndexOf('.') + 1),
+                        mapping(ArchitectureTest::packageOf, toList())));
         byName.values().removeIf(packages -> packages.size() == 1);
 
         assertThat(byName).isEmpty();
@@ -144,52 +131,95 @@ class ArchitectureTest {
     @Test
     void everyLibraryHasItsHome() {
         List<String> broken = new ArrayList<>();
-        HOMES.forEach((library, homes) -> {
-            List<String> packages = new ArrayList<>(homes.stream().map(home -> BASE + home).toList());
-            if (!library.startsWith("org.snakeyaml") && !library.startsWith("picocli")) {
-                TOP.forEach(room -> packages.add(BASE + room));
-            }
-            noClasses()
-                    .that(DescribedPredicate.not(resideInAnyPackage(packages.toArray(String[]::new))))
-                    .should()
-                    .dependOnClassesThat(resideInAPackage(library))
-                    .evaluate(CLASSES)
-                    .getFailureReport()
-                    .getDetails()
-                    .forEach(broken::add);
-        });
+        for (CompiledClass type : classes) {
+            String user = packageOf(type.name());
+            HOMES.forEach((library, homes) -> {
+                if (!isWithin(user, homes) && (EXCLUSIVE.contains(library) || !mayUse(user, EVERYTHING))) {
+                    String prefix = library + ".";
+                    type.types().stream()
+                            .filter(other -> other.startsWith(prefix))
+                            .forEach(other -> broken.add(type.name() + " uses " + other));
+                }
+            });
+        }
 
         assertThat(broken).isEmpty();
     }
 
     @Test
-    void onlyTheTopRoomsReadClocksAndMakeThreads() {
-        noClasses()
-                .that()
-                .resideOutsideOfPackages(TOP.stream().map(room -> BASE + room).toArray(String[]::new))
-                .should()
-                .callMethod(System.class, "currentTimeMillis")
-                .orShould()
-                .callMethod(System.class, "nanoTime")
-                .orShould()
-                .callMethod(java.time.Instant.class, "now")
-                .orShould()
-                .callMethod(java.time.Clock.class, "systemUTC")
-                .orShould()
-                .callMethod(java.time.LocalDate.class, "now")
-                .orShould()
-                .callMethod(java.time.InstantSource.class, "system")
-                .orShould()
-                .callConstructor(Thread.class)
-                .orShould()
-                .callMethod(Thread.class, "ofVirtual")
-                .orShould()
-                .callMethod(Thread.class, "ofPlatform")
-                .orShould()
-                .callMethod(Thread.class, "startVirtualThread", Runnable.class)
-                .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(java.util.concurrent.Executors.class)
-                .check(CLASSES);
+    void onlyTheNamedPackagesReadClocksAndCreateThreads() {
+        List<String> allowed = quotedIn(lineWith("read the system clock or create threads"));
+
+        assertThat(classes.stream()
+                        .filter(type -> !allowed.contains(packageOf(type.name())))
+                        .flatMap(type -> clocksAndThreadsOf(type).stream()))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {NamedThread.class, ThreadSubclass.class, ClockReference.class, LocalNow.class})
+    void ruleOnClocksAndThreadsFindsEveryForm(Class<?> offender) throws IOException {
+        Path file = Path.of("target/test-classes", offender.getName().replace('.', '/') + ".class");
+
+        assertThat(clocksAndThreadsOf(CompiledClass.read(file))).hasSize(1);
+    }
+
+    static final class NamedThread {
+        final Thread thread = new Thread(() -> {}, "named");
+    }
+
+    static final class ThreadSubclass extends Thread {}
+
+    static final class ClockReference {
+        final java.util.function.LongSupplier clock = System::nanoTime;
+    }
+
+    static final class LocalNow {
+        final Object now = java.time.ZonedDateTime.now(java.time.ZoneOffset.UTC);
+    }
+
+    private static List<String> clocksAndThreadsOf(CompiledClass type) {
+        return type.members().stream()
+                .filter(CLOCK_OR_THREAD.asMatchPredicate())
+                .map(member -> type.name() + " calls " + member)
+                .toList();
+    }
+
+    private static void assertNoCycle(String name, List<String> path, Set<String> acyclic) {
+        if (acyclic.contains(name)) {
+            return;
+        }
+        assertThat(path).as("a cycle of packages leads back to " + name).doesNotContain(name);
+        path.add(name);
+        USES.getOrDefault(name, Map.of()).keySet().forEach(used -> assertNoCycle(used, path, acyclic));
+        path.removeLast();
+        acyclic.add(name);
+    }
+
+    private static boolean mayUse(String user, String used) {
+        return MAY_USE.getOrDefault(user, List.of()).contains(used);
+    }
+
+    private static boolean isWithin(String name, Collection<String> packages) {
+        return packages.stream().anyMatch(parent -> name.equals(parent) || name.startsWith(parent + "."));
+    }
+
+    private static String packageOf(String className) {
+        return className.substring(0, className.lastIndexOf('.')).replace(BASE, "");
+    }
+
+    private static String lineWith(String words) {
+        return document.stream()
+                .filter(line -> line.contains(words))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("ARCHITECTURE.md has no line with: " + words));
+    }
+
+    private static List<String> quotedIn(String text) {
+        return Pattern.compile("(?<=`)[a-z.]+(?=`)").matcher(text).results().map(MatchResult::group).toList();
+    }
+
+    private static List<String> listIn(String cell) {
+        return cell.strip().equals("-") ? List.of() : List.of(cell.strip().split(", "));
     }
 }
