@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import org.junit.jupiter.api.Tag;
 
-/// A build runs the tests that are marked for each client; the profile `deep` runs all.
+/// A build runs the tests that are marked for each client; the profile `nightly` runs all.
 @Tag("second-kafka-client")
 class JavaClientTest extends KafkaSourceTest {
     JavaClientTest() {

@@ -1,8 +1,11 @@
 package io.openwit.source.kafka;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.util.concurrent.Futures;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.pipeline.Certificate;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -11,16 +14,23 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/// The demo's broker, with operations of other clients and faults.
+/// The demo's broker, with operations of other clients and faults. Most tests use [#shared].
 public final class KafkaBroker extends BrokerProcess {
     /// Header length of Kafka's record batch, version 2.
     private static final int BATCH_HEADER_BYTES = 61;
     private static final int BATCH_LENGTH = 8;
     private static final int LAST_OFFSET_DELTA = 23;
+
+    /// The broker of this JVM; null until a test asks for it. The lock of the class guards it and [#users].
+    private static KafkaBroker shared;
+
+    /// How many callers of [#shared] have not closed the broker yet.
+    private static int users;
 
     private final Path directory;
     private final int loginPort;
@@ -47,6 +57,40 @@ public final class KafkaBroker extends BrokerProcess {
         this.directory = directory;
         loginPort = secured;
         certificate = its;
+    }
+
+    /// Lends the one broker of this JVM, which starts with the first call and stops when the JVM ends.
+    ///
+    /// The caller closes it. When the last user has done so, all topics are deleted, so that a later test does not
+    /// subscribe to them by a pattern. Groups remain: each test names its own.
+    public static synchronized KafkaBroker shared() throws IOException, InterruptedException {
+        if (shared == null) {
+            shared = new KafkaBroker(Files.createTempDirectory("openwit-kafka"));
+            Runtime.getRuntime().addShutdownHook(new Thread(shared::stopAndDelete, "kafka-broker-stop"));
+        }
+        users++;
+        return shared;
+    }
+
+    @Override
+    public void close() {
+        synchronized (KafkaBroker.class) {
+            if (this != shared) {
+                super.close();
+            } else if (--users == 0) {
+                Set<String> topics = Futures.getUnchecked(admin().listTopics().names());
+                Futures.getUnchecked(admin().deleteTopics(topics).all());
+            }
+        }
+    }
+
+    private void stopAndDelete() {
+        super.close();
+        try {
+            MoreFiles.deleteRecursively(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /// The client settings, in librdkafka's names, for TLS and the user `wit`, whose password is `secret`.

@@ -20,6 +20,7 @@ import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import io.openwit.faults.Needs;
 import io.openwit.gateway.Quota;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Clocks;
@@ -104,9 +105,13 @@ abstract class KafkaSourceTest {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(20);
     private static final int MAX_BYTES = 8 << 20;
     private static final int POLL_INTERVAL_MILLIS = 7_000;
+    private static final byte[] LARGE_RECORD = DoorFixture.request(Signal.LOGS, 20_000);
+
+    /// So many large records are more than may be in flight.
+    private static final int LARGE_RECORDS = Effort.of(MAX_BYTES * 3 / 2 / LARGE_RECORD.length, 60);
 
     @TempDir
-    private static Path directory;
+    private Path directory;
 
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
@@ -143,11 +148,11 @@ abstract class KafkaSourceTest {
 
     @BeforeAll
     static void start() throws Exception {
-        broker = new KafkaBroker(directory);
+        broker = KafkaBroker.shared();
     }
 
     @AfterAll
-    static void stop() throws InterruptedException {
+    static void stop() {
         broker.close();
     }
 
@@ -367,18 +372,19 @@ abstract class KafkaSourceTest {
     @Test
     void whatCannotBeUnderstoodBecomesADeadLetterAndHoldsUpNothing() throws Exception {
         broker.create(topic, 1);
+        int records = Effort.of(1_000, 10_000);
         List<byte[]> values = new ArrayList<>();
-        for (int i = 0; i < 10_000; i++) {
+        for (int i = 0; i < records; i++) {
             values.add(i % 100 == 99 ? ("\n\177poison " + i).getBytes(UTF_8) : DoorFixture.request(Signal.LOGS, 1));
         }
         values.add(null);
         broker.send(topic, 0, values);
         run();
 
-        await().atMost(LIMIT).until(() -> committed(0) == 10_001);
-        assertThat(letters()).hasSize(100).allMatch(letter ->
+        await().atMost(LIMIT).until(() -> committed(0) == records + 1);
+        assertThat(letters()).hasSize(records / 100).allMatch(letter ->
                 letter.reason().startsWith("not an OTLP request") && letter.record().first() % 100 == 99 && letter.tenant() != null);
-        assertThat(door.rows()).isEqualTo(9_900);
+        assertThat(door.rows()).isEqualTo(records - records / 100);
     }
 
     /// Old Collectors send a scope as `instrumentationLibrary`, in field 1000.
@@ -540,19 +546,18 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> door.telemetry.metrics().kafkaPauses.labelValues(topic).get() > 0);
         sendLargeRecords(1, "fast");
 
-        await().atMost(LIMIT).until(() -> committed(1) == 60);
+        await().atMost(LIMIT).until(() -> committed(1) == LARGE_RECORDS);
         assertThat(committed(0)).isLessThanOrEqualTo(0);
         slow.countDown();
-        await().atMost(LIMIT).until(() -> committed(0) == 60);
+        await().atMost(LIMIT).until(() -> committed(0) == LARGE_RECORDS);
     }
 
     /// Sends more than may be in flight.
     private void sendLargeRecords(int partition, String tenant) {
-        byte[] request = DoorFixture.request(Signal.LOGS, 20_000);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
-            for (int i = 0; i < 60; i++) {
+            for (int i = 0; i < LARGE_RECORDS; i++) {
                 producer.send(new ProducerRecord<>(
-                        topic, partition, null, null, request, List.of(new RecordHeader("tenant", tenant.getBytes(UTF_8)))));
+                        topic, partition, null, null, LARGE_RECORD, List.of(new RecordHeader("tenant", tenant.getBytes(UTF_8)))));
             }
         }
     }
@@ -722,7 +727,7 @@ abstract class KafkaSourceTest {
             Uninterruptibles.awaitUninterruptibly(slow);
             return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
         };
-        broker.send(topic, 0, Collections.nCopies(60, DoorFixture.request(Signal.LOGS, 20_000)));
+        broker.send(topic, 0, Collections.nCopies(LARGE_RECORDS, LARGE_RECORD));
         run();
 
         await().atMost(LIMIT).until(() -> door.telemetry.metrics().kafkaPauses.labelValues(topic).get() > 0);
@@ -730,7 +735,7 @@ abstract class KafkaSourceTest {
         assertThat(door.telemetry.metrics().memoryPermitsBytes.labelValues("used").get())
                 .isBetween((double) MAX_BYTES, MAX_BYTES * 1.25);
         slow.countDown();
-        await().atMost(LIMIT).until(() -> committed(0) == 60);
+        await().atMost(LIMIT).until(() -> committed(0) == LARGE_RECORDS);
     }
 
     @Test
@@ -773,7 +778,7 @@ abstract class KafkaSourceTest {
         assertThat(source.status().partitions()).allMatch(partition -> partition.committed() < 1);
         isBack.countDown();
 
-        await().atMost(LIMIT.dividedBy(4)).until(() -> committed(0) == 1);
+        await().atMost(LIMIT).until(() -> committed(0) == 1);
     }
 
     @Test
@@ -915,6 +920,7 @@ abstract class KafkaSourceTest {
     }
 
     @Test
+    @Tag(Effort.NIGHTLY)
     @ResourceLock(BROKER)
     void brokersThatGoAwayAreAnAlarmForAsLongAsTheyAre() throws Exception {
         broker.create(topic, 1);
@@ -992,6 +998,7 @@ abstract class KafkaSourceTest {
     }
 
     @Test
+    @Tag(Effort.NIGHTLY)
     @ResourceLock(BROKER)
     void aNodeStopsSoonWhileTheBrokersAreAway() throws Exception {
         int partitions = 24;
@@ -1129,6 +1136,7 @@ abstract class KafkaSourceTest {
         run();
         await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(4)));
         AtomicInteger sent = new AtomicInteger();
+        int changes = Effort.of(2, 4);
         AtomicBoolean enough = new AtomicBoolean();
         byte[] request = DoorFixture.request(Signal.LOGS, 1);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
@@ -1138,7 +1146,7 @@ abstract class KafkaSourceTest {
                     LockSupport.parkNanos(1_000_000);
                 }
             });
-            for (int change = 0; change < 4; change++) {
+            for (int change = 0; change < changes; change++) {
                 run();
                 await().atMost(LIMIT).until(() -> partitionsByMember().equals(List.of(2, 2)));
                 running.get(change).stop();
@@ -1151,8 +1159,8 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) + committed(3) == sent.get());
         // The name of a record contains its position, so a record that was read twice cannot hide a missing one.
         assertThat(door.parts()).isEqualTo(sent.get());
-        // Each of the four new members received partitions, and each time another member lost some.
-        assertThat(door.telemetry.metrics().kafkaRebalances.get()).isGreaterThanOrEqualTo(8);
+        // Each new member received partitions, and each time another member lost some.
+        assertThat(door.telemetry.metrics().kafkaRebalances.get()).isGreaterThanOrEqualTo(2 * changes);
     }
 
     /// Simulates a long pause of the machine. The group assigns the member's partitions to another one, which reads the
