@@ -10,6 +10,7 @@ import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Followers;
@@ -59,13 +60,6 @@ public final class Archive implements Stepper, AutoCloseable {
 
     /// Name of the file that holds the [ArchiveNote].
     static final String STATE = "state";
-
-    static final String DAMAGED = "archive-damaged";
-
-    private static final String FAILING = "archive-failing";
-    private static final String COMPACTION = "archive-compaction-failing";
-    private static final String FULL = "archive-full";
-    private static final String UNREADABLE = "archive-cannot-read";
 
     private static final long SECOND_NANOS = 1_000_000_000L;
     private static final long COMMIT_NANOS = SECOND_NANOS;
@@ -270,11 +264,11 @@ public final class Archive implements Stepper, AutoCloseable {
         retentionNanos = now;
         full = retention.bytes() > config.maxBytes();
         if (full) {
-            telemetry.alarms().raise(FULL, "the current day alone has " + retention.bytes() + " bytes, and "
+            telemetry.alarms().raise(Alarm.ARCHIVE_FULL, "the current day alone has " + retention.bytes() + " bytes, and "
                     + "archive.retention.max_bytes is " + config.maxBytes()
                     + ": the archive takes no more batches until the next UTC day");
         } else {
-            telemetry.alarms().clear(FULL);
+            telemetry.alarms().clear(Alarm.ARCHIVE_FULL);
         }
         gaps.say();
     }
@@ -299,14 +293,14 @@ public final class Archive implements Stepper, AutoCloseable {
             boolean worked = compaction.step();
             if (compactionFailed) {
                 compactionFailed = false;
-                telemetry.alarms().clear(COMPACTION);
+                telemetry.alarms().clear(Alarm.ARCHIVE_COMPACTION_FAILING);
             }
             return worked;
         } catch (IOException e) {
             compaction.abandon();
             compactAtNanos = now + COMPACTION_PAUSE_NANOS;
             compactionFailed = true;
-            telemetry.alarms().raise(COMPACTION, config.dir() + ": " + e.getMessage()
+            telemetry.alarms().raise(Alarm.ARCHIVE_COMPACTION_FAILING, config.dir() + ": " + e.getMessage()
                     + "; the small files of past days are kept, and compaction is retried");
             return false;
         }
@@ -448,7 +442,7 @@ public final class Archive implements Stepper, AutoCloseable {
     }
 
     private void damaged(String what) {
-        telemetry.alarms().raise(DAMAGED, what);
+        telemetry.alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
     }
 
     /// @return number of frames read
@@ -485,7 +479,7 @@ public final class Archive implements Stepper, AutoCloseable {
         } catch (MalformedBatchException e) {
             // The duplicates in the batch cannot be removed, so it is archived as it is. Duplicate rows are better than
             // missing ones.
-            telemetry.alarms().raise(UNREADABLE, "batch " + frame.id() + " cannot be opened and is archived with its "
+            telemetry.alarms().raise(Alarm.ARCHIVE_CANNOT_READ, "batch " + frame.id() + " cannot be opened and is archived with its "
                     + frame.duplicates() + " duplicate rows: " + e.getMessage());
             rows = frame.rows();
         }
@@ -565,7 +559,7 @@ public final class Archive implements Stepper, AutoCloseable {
         telemetry.metrics().followerLagBytes.labelValues(NAME).set(follower.lagBytes());
         if (failures > 0) {
             failures = 0;
-            telemetry.alarms().clear(FAILING);
+            telemetry.alarms().clear(Alarm.ARCHIVE_FAILING);
         }
     }
 
@@ -576,7 +570,7 @@ public final class Archive implements Stepper, AutoCloseable {
         retryAtNanos = clocks.monotonicNanos() + backoff / 2 + random.nextLong(backoff / 2 + 1);
         telemetry
                 .alarms()
-                .raise(FAILING, config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");
+                .raise(Alarm.ARCHIVE_FAILING, config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");
     }
 
     /// Closes the files and discards unforced data, which is read from the WAL again.

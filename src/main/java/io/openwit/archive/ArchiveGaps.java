@@ -2,6 +2,7 @@ package io.openwit.archive;
 
 import io.openwit.disk.Disk;
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,7 +14,6 @@ import java.util.logging.Logger;
 /// `archive-gap` is active. Owned by the archive's thread.
 final class ArchiveGaps {
     private static final Logger LOG = Logger.getLogger(ArchiveGaps.class.getName());
-    private static final String ALARM = "archive-gap";
 
     private final Path dir;
     private final Disk disk;
@@ -88,10 +88,10 @@ final class ArchiveGaps {
     void say() throws IOException {
         List<ArchiveGap> left = ArchiveGap.list(disk, dir);
         if (left.isEmpty()) {
-            alarms.clear(ALARM);
+            alarms.clear(Alarm.ARCHIVE_GAP);
             return;
         }
-        alarms.raise(ALARM, "parts of the WAL missing from the archive: " + left.size() + " with "
+        alarms.raise(Alarm.ARCHIVE_GAP, "parts of the WAL missing from the archive: " + left.size() + " with "
                 + left.stream().mapToLong(ArchiveGap::bytes).sum() + " bytes, the last one " + left.getLast().file()
                 + "; delete these files to acknowledge the gaps");
     }

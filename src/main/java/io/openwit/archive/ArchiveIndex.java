@@ -13,6 +13,7 @@ import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -38,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that steps it.
 public final class ArchiveIndex implements Stepper {
-    private static final String ALARM = "archive-index-behind";
     private static final long SECOND_NANOS = 1_000_000_000L;
     private static final long LOOK_NANOS = 5 * SECOND_NANOS;
 
@@ -117,10 +117,10 @@ public final class ArchiveIndex implements Stepper {
             if (look()) {
                 return true;
             }
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.ARCHIVE_INDEX_BEHIND);
         } catch (IOException | MetastoreConfigException e) {
             toldGaps = null;
-            telemetry.alarms().raise(ALARM, "the archive's index in Postgres is not up to date: " + e.getMessage());
+            telemetry.alarms().raise(Alarm.ARCHIVE_INDEX_BEHIND, "the archive's index in Postgres is not up to date: " + e.getMessage());
         }
         nextLookNanos = now + LOOK_NANOS;
         return false;

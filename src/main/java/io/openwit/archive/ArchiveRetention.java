@@ -2,6 +2,7 @@ package io.openwit.archive;
 
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /// `archive-retention-failing` is active until that succeeds, and the archive continues. Owned by the archive's thread.
 final class ArchiveRetention {
     private static final Logger LOG = Logger.getLogger(ArchiveRetention.class.getName());
-    private static final String FAILING = "archive-retention-failing";
 
     /// Prefix of a day's directory while it is being deleted.
     private static final String DROPPED = "dropped=";
@@ -70,9 +70,9 @@ final class ArchiveRetention {
         }
         Exception first = trouble;
         if (first == null) {
-            alarms.clear(FAILING);
+            alarms.clear(Alarm.ARCHIVE_RETENTION_FAILING);
         } else {
-            alarms.raise(FAILING, config.dir() + ": " + first + "; the days are kept for now, and deletion is retried");
+            alarms.raise(Alarm.ARCHIVE_RETENTION_FAILING, config.dir() + ": " + first + "; the days are kept for now, and deletion is retried");
         }
     }
 

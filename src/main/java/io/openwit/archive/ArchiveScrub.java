@@ -4,6 +4,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.PacedScrub;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -92,7 +93,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
 
     private void clear(LocalDate date) {
         alarmed.remove(date);
-        alarms.clear(Archive.DAMAGED, date.toString());
+        alarms.clear(Alarm.ARCHIVE_DAMAGED, date.toString());
     }
 
     /// The check of one day: first its catalogue, then each stream that the catalogue lists.
@@ -189,7 +190,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 LOG.warning("archive file is damaged: " + detail);
             } else {
                 alarmed.add(date);
-                alarms.raise(Archive.DAMAGED, date.toString(), detail);
+                alarms.raise(Alarm.ARCHIVE_DAMAGED, date.toString(), detail);
             }
             isDamaged = true;
         }

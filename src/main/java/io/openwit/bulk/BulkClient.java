@@ -18,6 +18,7 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -59,7 +60,6 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final RandomGenerator random;
-    private final String alarm;
     private final ManagedChannel channel;
     private final NodeHealth health;
     private final HangWatch hangs;
@@ -108,7 +108,6 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.random = random;
-        alarm = "ingest-node-unreachable:" + config.address();
         health = new NodeHealth(clocks);
         hangs = new HangWatch(clocks);
         retryNanos = clocks.monotonicNanos();
@@ -174,12 +173,12 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         }
         if (used.isSilent()) {
             doubtful = true;
-            telemetry.alarms().raise(alarm, "ingest node " + config.address()
+            telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), "ingest node " + config.address()
                     + " is connected and has not answered for " + config.answerTimeout().toMillis()
                     + " ms: it is tried with one batch at a time");
         } else if (doubtful && used.isAnswering()) {
             doubtful = false;
-            telemetry.alarms().clear(alarm);
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
     }
 
@@ -254,7 +253,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         }
         if (doubtful && !trying.get() && connected() && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
             doubtful = false;
-            telemetry.alarms().clear(alarm); // no batch has waited for an answer since
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address()); // no batch has waited for an answer since
         }
         if (closed || connected() || clocks.monotonicNanos() - retryNanos < 0) {
             return false;
@@ -278,7 +277,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
             present.giveUp("the gateway is stopping");
         }
         channel.shutdownNow();
-        telemetry.alarms().clear(alarm);
+        telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         bell.ring();
     }
 
@@ -375,7 +374,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
             telemetry
                     .alarms()
                     .raise(
-                            "fingerprint-key-changed",
+                            Alarm.FINGERPRINT_KEY_CHANGED,
                             "ingest node " + config.address() + " has another fingerprint key than before; restart this"
                                     + " gateway, or duplicates that it sends will not be recognised");
         }
@@ -387,7 +386,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         telemetry.metrics().bulkConnects.labelValues(config.address(), "connected").inc();
         failing = false;
         if (!doubtful) {
-            telemetry.alarms().clear(alarm);
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
         LOG.log(Level.INFO, "ingest node connected: address={0} node={1}", new Object[] {
             config.address(), said.node()
@@ -401,7 +400,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         pause();
         backoffNanos = Math.min(2 * backoffNanos, config.maxBackoff().toNanos());
         telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();
-        telemetry.alarms().raise(alarm, why);
+        telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), why);
     }
 
     private void pause() {

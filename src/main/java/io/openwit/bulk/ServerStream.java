@@ -12,6 +12,7 @@ import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.UnknownVersionException;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -24,7 +25,6 @@ import java.util.logging.Logger;
 /// they arrived. No more are read while the [ReadBudget] has no room.
 final class ServerStream extends ServerCall.Listener<byte[]> {
     private static final Logger LOG = Logger.getLogger(ServerStream.class.getName());
-    private static final String OTHER_RELEASE = "gateway-of-another-release";
 
     private final AnsweredStream<AppendResponse> answers;
     private final BooleanSupplier hasAccess;
@@ -124,7 +124,7 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
     }
 
     private void leave() {
-        alarms.clear(OTHER_RELEASE, "gateway " + client);
+        alarms.clear(Alarm.GATEWAY_OF_ANOTHER_RELEASE, "gateway " + client);
         onEnd.accept(this);
     }
 
@@ -135,7 +135,7 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
             // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
             String why = "gateway and ingest node are of different releases: " + e.getMessage();
             String gateway = "gateway " + client;
-            alarms.raise(OTHER_RELEASE, gateway, gateway + ": " + why + "; upgrade the older of them");
+            alarms.raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway, gateway + ": " + why + "; upgrade the older of them");
             return new Unavailable(why);
         } catch (MalformedBatchException e) {
             return new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()));

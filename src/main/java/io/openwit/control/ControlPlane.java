@@ -2,11 +2,12 @@ package io.openwit.control;
 
 import io.openwit.control.ControlStore.Lease;
 import io.openwit.model.Bell;
-import io.openwit.model.ClusterView;
 import io.openwit.model.Clocks;
+import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,7 +36,6 @@ public final class ControlPlane implements Stepper {
     static final int MAX_NODES = 40;
 
     private static final Logger LOG = Logger.getLogger(ControlPlane.class.getName());
-    private static final String ALARM = "control-without-postgres";
 
     private final String start;
     private final ControlStore store;
@@ -93,9 +93,9 @@ public final class ControlPlane implements Stepper {
             } else {
                 follow(held);
             }
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.CONTROL_WITHOUT_POSTGRES);
         } catch (IOException e) {
-            telemetry.alarms().raise(ALARM, e.getMessage() + "; no control node leads once the lease has ended;"
+            telemetry.alarms().raise(Alarm.CONTROL_WITHOUT_POSTGRES, e.getMessage() + "; no control node leads once the lease has ended;"
                     + " then each node can be drained only at its own admin address");
         }
         if (isLeading()) {

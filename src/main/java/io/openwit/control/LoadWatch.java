@@ -5,6 +5,7 @@ import io.openwit.model.Member;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -17,9 +18,6 @@ import java.util.stream.Collectors;
 /// At most half of the nodes that take work are left out, the fullest first. Otherwise the rest would get the work of
 /// all, and be full next. So the last node is never left out.
 final class LoadWatch {
-    private static final String BUSY = "node-busy";
-    private static final String FULL = "node-overloaded";
-
     private final Thresholds thresholds;
     private final Alarms alarms;
     private final Set<NodeId> busy = new HashSet<>();
@@ -62,15 +60,15 @@ final class LoadWatch {
                 + (Member.IDLE - member.capacity()) + " % of its buffers";
         if (thresholds.isBusy(member, busy.contains(node))) {
             busy.add(node);
-            alarms.raise(BUSY, node.value(), load);
+            alarms.raise(Alarm.NODE_BUSY, node.value(), load);
         } else if (busy.remove(node)) {
-            alarms.clear(BUSY, node.value());
+            alarms.clear(Alarm.NODE_BUSY, node.value());
         }
         if (member.roles().contains(MemberRole.INGEST) && thresholds.isFull(member, full.contains(node))) {
             full.add(node);
-            alarms.raise(FULL, node.value(), load);
+            alarms.raise(Alarm.NODE_OVERLOADED, node.value(), load);
         } else if (full.remove(node)) {
-            alarms.clear(FULL, node.value());
+            alarms.clear(Alarm.NODE_OVERLOADED, node.value());
         }
     }
 
@@ -78,12 +76,12 @@ final class LoadWatch {
     private void forget(Set<NodeId> except) {
         for (NodeId node : Set.copyOf(busy)) {
             if (!except.contains(node) && busy.remove(node)) {
-                alarms.clear(BUSY, node.value());
+                alarms.clear(Alarm.NODE_BUSY, node.value());
             }
         }
         for (NodeId node : Set.copyOf(full)) {
             if (!except.contains(node) && full.remove(node)) {
-                alarms.clear(FULL, node.value());
+                alarms.clear(Alarm.NODE_OVERLOADED, node.value());
             }
         }
     }

@@ -6,6 +6,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.PacedScrub;
 import io.openwit.model.BatchId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,10 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// Alarm `dead-letters` is active while there are any. If a note is damaged, the tenant of the rows is unknown. Such a
 /// letter is kept but cannot be sent, and alarm `dead-letters-damaged` names the file. The same holds for damaged rows.
 public final class BatchLetters implements PacedScrub.Check {
-    static final String DAMAGED = "dead-letters-damaged";
-
     private static final Logger LOG = Logger.getLogger(BatchLetters.class.getName());
-    private static final String ALARM = "dead-letters";
     private static final String NOTE = ".txt";
     private static final String ROWS = ".arrows";
     private static final String CHANGING = Disk.DRAFT_SUFFIX;
@@ -163,24 +161,24 @@ public final class BatchLetters implements PacedScrub.Check {
 
     private void sayWhatIsThere() {
         if (letters.isEmpty()) {
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.DEAD_LETTERS);
         } else {
             BatchLetter last = letters.lastEntry().getValue();
-            telemetry.alarms().raise(ALARM, letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS, letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
                     + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
                     + "; see `openwit deadletter ls`");
         }
         if (spoiled.isEmpty()) {
-            telemetry.alarms().clear(DAMAGED, directory.toString());
+            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, directory.toString());
         } else {
-            telemetry.alarms().raise(DAMAGED, directory.toString(), "refused batches with a damaged file: "
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(), "refused batches with a damaged file: "
                     + spoiled.size() + ", the first " + spoiled.firstKey() + ": " + spoiled.firstEntry().getValue()
                     + "; restore their rows from the archive with `openwit archive restore`");
         }
         if (damaged.isEmpty()) {
-            telemetry.alarms().clear(DAMAGED);
+            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED);
         } else {
-            telemetry.alarms().raise(DAMAGED, "refused batches that cannot be sent again: " + damaged.size()
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, "refused batches that cannot be sent again: " + damaged.size()
                     + ", the first " + damaged.firstKey() + ": " + damaged.firstEntry().getValue().what()
                     + "; try to restore their rows from the archive with `openwit archive restore`");
         }

@@ -4,6 +4,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.PacedScrub;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -120,21 +121,21 @@ public final class InputLetters implements PacedScrub.Check {
         reportDamage();
         highest = files.isEmpty() ? highest : Math.max(highest, files.lastKey());
         if (kind == Kind.RECORDS && files.isEmpty()) {
-            telemetry.alarms().clear("dead-records");
+            telemetry.alarms().clear(Alarm.DEAD_RECORDS);
         } else if (kind == Kind.RECORDS) {
             telemetry
                     .alarms()
-                    .raise("dead-records", "Kafka records, or rows in them, were refused; see `openwit deadletter ls`");
+                    .raise(Alarm.DEAD_RECORDS, "Kafka records, or rows in them, were refused; see `openwit deadletter ls`");
         }
     }
 
     private void reportDamage() {
         if (damaged.isEmpty()) {
-            telemetry.alarms().clear(BatchLetters.DAMAGED, toString());
+            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, toString());
             return;
         }
         String remedy = kind == Kind.RECORDS ? "produce the record again from Kafka" : "send its rows again";
-        telemetry.alarms().raise(BatchLetters.DAMAGED, toString(), damaged.firstEntry().getValue()
+        telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, toString(), damaged.firstEntry().getValue()
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more files are damaged")
                 + "; the letter is not sent: replace the file by its copy from a backup, or " + remedy
                 + ", redrive the other letters and move the file away");

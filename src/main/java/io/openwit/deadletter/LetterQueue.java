@@ -3,6 +3,7 @@ package io.openwit.deadletter;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,8 +28,6 @@ public final class LetterQueue implements Stepper {
 
     /// How often the directory is checked, because an operator may have moved files away.
     private static final long LOOK_NANOS = 10_000_000_000L;
-
-    private static final String ALARM = "dead-letters-full";
 
     private final InputLetters letters;
     private final Clocks clocks;
@@ -112,14 +111,14 @@ public final class LetterQueue implements Stepper {
             BitSet kept = letters.keep(taken.stream().map(Waiting::letter).toList(), awaited);
             full = kept.cardinality() < taken.size();
             if (full) {
-                telemetry.alarms().raise(ALARM, letters.toString(), letters
+                telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters
                         + " have reached their size limit: redrive them or raise deadletter.max_bytes");
             } else {
-                telemetry.alarms().clear(ALARM, letters.toString());
+                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, letters.toString());
             }
             return kept;
         } catch (IOException e) {
-            telemetry.alarms().raise(ALARM, letters.toString(), letters + " cannot be written: " + e);
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters + " cannot be written: " + e);
             return new BitSet();
         }
     }
@@ -134,10 +133,10 @@ public final class LetterQueue implements Stepper {
             letters.look();
             if (full && letters.room() > 0) {
                 full = false;
-                telemetry.alarms().clear(ALARM, letters.toString());
+                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, letters.toString());
             }
         } catch (IOException e) {
-            telemetry.alarms().raise(ALARM, letters.toString(), letters + " cannot be read: " + e);
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters + " cannot be read: " + e);
         }
     }
 

@@ -8,6 +8,7 @@ import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -22,8 +23,6 @@ import java.util.Set;
 /// A tokens file, which is read again when it changes. If the new file is invalid or has no tokens, the previous tokens
 /// stay valid, and the alarm `tokens-file` is raised. Thread-safe.
 public final class TokenFile implements Tokens {
-    public static final String ALARM = "tokens-file";
-
     private final Clocks clocks;
     private final ReloadedFiles<TokenSet> file;
 
@@ -40,7 +39,7 @@ public final class TokenFile implements Tokens {
             throws MistakenFileException {
         return new TokenFile(
                 ReloadedFiles.open(
-                        ALARM,
+                        Alarm.TOKENS_FILE,
                         List.of(file),
                         (contents, before) -> tokens(file, contents.getFirst(), parser, before),
                         clocks,

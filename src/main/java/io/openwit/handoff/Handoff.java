@@ -9,6 +9,7 @@ import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -42,11 +43,6 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// The largest number of batches from the oldest unanswered one to the last that was read. Storage must remember
     /// the ids of so many.
     public static final int MAX_WINDOW = 65_536;
-
-    /// The alarm while an endpoint takes this node for one that has been replaced.
-    public static final String STALE_SENDER = "stale-sender";
-
-    private static final String UNREADABLE = "handoff-cannot-read";
 
     private static final int MAX_STEP = 256;
 
@@ -193,11 +189,11 @@ public final class Handoff implements Stepper, AutoCloseable {
             commit(now);
             if (readBackoff.failing()) {
                 readBackoff.reset();
-                telemetry.alarms().clear(UNREADABLE, endpoint);
+                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, endpoint);
             }
         } catch (IOException e) {
             readRetryAtNanos = now + readBackoff.next();
-            telemetry.alarms().raise(UNREADABLE, endpoint, "the handoff to " + endpoint
+            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, endpoint, "the handoff to " + endpoint
                     + " cannot read the WAL, or force its position: " + e.getMessage());
         }
         if (!window.full()) {

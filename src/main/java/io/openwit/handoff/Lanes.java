@@ -9,6 +9,7 @@ import io.openwit.handoff.Delivery.State;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -29,8 +30,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the handoff's thread.
 final class Lanes implements Iterable<Lane>, AutoCloseable {
-    private static final String SLOW = "storage-slow";
-
     /// A connection that cannot be made is given up after this many times the answer timeout, so that each address of
     /// the endpoint gets its turn.
     private static final int CONNECTING_TIMEOUTS = 4;
@@ -235,7 +234,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
             }
         }
         if (slow && !isSlow) {
-            telemetry.alarms().clear(SLOW, endpoint);
+            telemetry.alarms().clear(Alarm.STORAGE_SLOW, endpoint);
         }
         slow = isSlow;
         rest(now);
@@ -250,7 +249,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
             // Keepalive ends the stream if the connection is dead.
             boolean isSlow = silent > SLOW_TIMEOUTS * limit.toNanos();
             if (isSlow && !slow) {
-                telemetry.alarms().raise(SLOW, endpoint, endpoint + " has not ended a stream for "
+                telemetry.alarms().raise(Alarm.STORAGE_SLOW, endpoint, endpoint + " has not ended a stream for "
                         + silent / 1_000_000_000 + " s, though its connection is alive. " + stream.inFlight().size()
                         + " batches wait for that, the first " + stream.inFlight().getFirst().id
                         + "; if the endpoint hangs, restart it");

@@ -8,6 +8,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Frame;
 import java.io.IOException;
@@ -46,7 +47,6 @@ final class Refusals {
     static final int MAX_REFUSALS = 3;
 
     private static final Logger LOG = Logger.getLogger(Refusals.class.getName());
-    private static final String ALARM = "batch-refused";
 
     /// An endpoint that takes nothing may be faulty itself, or may be in the middle of an upgrade. So only one batch
     /// moves to the dead letters in this time.
@@ -283,7 +283,7 @@ final class Refusals {
                         + ". Repair the endpoint, or make room for dead letters (`openwit deadletter redrive`,"
                         + " deadletter.max_bytes) and run `openwit deadletter set-aside " + blocker + "`";
         String count = ". Batches that wait like this: " + stuck.size() + ". ";
-        telemetry.alarms().raise(ALARM, endpoint, what + count + others);
+        telemetry.alarms().raise(Alarm.BATCH_REFUSED, endpoint, what + count + others);
     }
 
     /// Notes whether delivery has stopped because the window is full of batches that wait for a refused one.
@@ -337,7 +337,7 @@ final class Refusals {
     /// Ends the alarm for a batch that the endpoint or the dead letters have.
     void settle(Delivery delivery) {
         if (stuck.remove(delivery.id) && stuck.isEmpty()) {
-            telemetry.alarms().clear(ALARM, endpoint);
+            telemetry.alarms().clear(Alarm.BATCH_REFUSED, endpoint);
         }
     }
 }

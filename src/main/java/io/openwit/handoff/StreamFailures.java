@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.util.List;
 import java.util.Map;
@@ -13,9 +14,6 @@ import java.util.Map;
 /// Decides what happens to the batches that had no answer when their stream ended, and whether their lane pauses. The
 /// table in [Handoff] shows the cases. Owned by the handoff's thread.
 final class StreamFailures {
-    private static final String UNREACHABLE = "storage-unreachable";
-    private static final String STALE = Handoff.STALE_SENDER;
-
     /// The pause between two tries of a batch that was sent alone, while the endpoint does not work for others either.
     private static final long PROBE_PAUSE_NANOS = 1_000_000_000L;
 
@@ -57,7 +55,7 @@ final class StreamFailures {
         if (status.getCode() == Status.Code.ABORTED) {
             unanswered.forEach(lane::await);
             lane.failed(now, why);
-            telemetry.alarms().raise(STALE, endpoint, endpoint
+            telemetry.alarms().raise(Alarm.STALE_SENDER, endpoint, endpoint
                     + " takes this node for one that has been replaced: " + why
                     + "; stop the other process that runs as node " + sender);
         } else if (status.getCode() == Status.Code.UNAUTHENTICATED
@@ -144,12 +142,12 @@ final class StreamFailures {
         lane.failed(now, why);
         refusals.trouble();
         telemetry.alarms().raise(
-                UNREACHABLE, endpoint, endpoint + ": " + why + "; batches are kept and sent when it is back");
+                Alarm.STORAGE_UNREACHABLE, endpoint, endpoint + ": " + why + "; batches are kept and sent when it is back");
     }
 
     /// The endpoint has taken a batch, so it works and knows this node.
     void taken() {
-        telemetry.alarms().clear(STALE, endpoint);
+        telemetry.alarms().clear(Alarm.STALE_SENDER, endpoint);
         clearUnreachable();
     }
 
@@ -159,7 +157,7 @@ final class StreamFailures {
                 return;
             }
         }
-        telemetry.alarms().clear(UNREACHABLE, endpoint);
+        telemetry.alarms().clear(Alarm.STORAGE_UNREACHABLE, endpoint);
     }
 
     private Lane alone(Signal signal) {

@@ -5,6 +5,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.FingerprintKey;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +44,7 @@ final class FingerprintKeyFile {
             }
             disk.rename(path, directory.resolve(NAME + ".damaged"));
             alarms.raise(
-                    "dedup-key-damaged",
+                    Alarm.DEDUP_KEY_DAMAGED,
                     path + " is damaged and has been replaced: repeats of rows from before this start are not"
                             + " recognised");
         }

@@ -2,6 +2,7 @@ package io.openwit.ingest;
 
 import io.openwit.model.BatchHeader;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Frame;
@@ -22,7 +23,6 @@ import java.util.Arrays;
 final class Judge implements AutoCloseable {
     private static final String ROWS = "rows";
     private static final String REQUESTS = "requests";
-    private static final String EARLY = "dedup-window-full";
 
     /// Rows that are loaded into the CPU cache together, so that their cache misses overlap.
     static final int RUN = 64;
@@ -233,12 +233,12 @@ final class Judge implements AutoCloseable {
         if (rowsEarly + partsEarly > 0) {
             alarmed = true;
             telemetry.alarms().raise(
-                    EARLY,
+                    Alarm.DEDUP_WINDOW_FULL,
                     "the dedup windows are full and evict fingerprints early: raise processing.dedup.max_entries (now "
                             + config.maxRows() + ") or processing.dedup.max_requests (now " + config.maxParts() + ")");
         } else if (alarmed && rows.entries() < config.maxRows() && parts.entries() < config.maxParts()) {
             alarmed = false;
-            telemetry.alarms().clear(EARLY);
+            telemetry.alarms().clear(Alarm.DEDUP_WINDOW_FULL);
         }
     }
 

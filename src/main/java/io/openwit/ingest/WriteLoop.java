@@ -5,6 +5,7 @@ import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
@@ -198,7 +199,7 @@ final class WriteLoop implements Stepper {
     private void poison(Throwable cause) {
         poisoned = true;
         LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop", cause);
-        telemetry.alarms().raise("wal-poisoned", "the WAL could not be written: " + cause);
+        telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + cause);
         failAll();
         onPoison.run();
     }

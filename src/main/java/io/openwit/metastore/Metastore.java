@@ -4,6 +4,7 @@ import io.openwit.metastore.MetadataTables.Known;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -45,10 +46,6 @@ public final class Metastore implements Stepper {
     static final int MAX_WAITING_SAMPLES = 12_000;
 
     private static final String NAME = "metastore";
-    private static final String ALARM = "postgres-unreachable";
-    private static final String INCOMPLETE = "postgres-incomplete";
-    private static final String REPLACED = "postgres-refuses-node";
-    private static final String SET_BACK = "log-set-back";
     private static final long SECOND_NANOS = 1_000_000_000L;
     private static final long SAMPLE_NANOS = SECOND_NANOS;
     private static final long COMMIT_NANOS = SECOND_NANOS / 5;
@@ -174,8 +171,8 @@ public final class Metastore implements Stepper {
         } catch (StaleNodeException e) {
             String why = "Postgres at " + tables.shown() + ": " + e.getMessage();
             replaced = why;
-            telemetry.alarms().clear(ALARM);
-            telemetry.alarms().raise(REPLACED, why);
+            telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
+            telemetry.alarms().raise(Alarm.POSTGRES_REFUSES_NODE, why);
         } catch (IOException | MetastoreConfigException e) {
             // A wrong configuration ends a node only while it starts. In a running node it is retried, because the
             // cause is a change in Postgres that an operator can undo.
@@ -232,7 +229,7 @@ public final class Metastore implements Stepper {
         if (found.position() > Math.max(start.logEnd(), ours)) {
             telemetry
                     .alarms()
-                    .raise(SET_BACK, "Postgres at " + tables.shown() + " knows the WAL of node " + start.node()
+                    .raise(Alarm.LOG_SET_BACK, "Postgres at " + tables.shown() + " knows the WAL of node " + start.node()
                             + " up to " + found.position() + ", but the WAL ended at " + start.logEnd()
                             + ": the data directory was restored from an old copy; later batches are lost unless"
                             + " storage has them");
@@ -279,7 +276,7 @@ public final class Metastore implements Stepper {
             telemetry
                     .alarms()
                     .raise(
-                            INCOMPLETE,
+                            Alarm.POSTGRES_INCOMPLETE,
                             "Postgres at " + tables.shown() + " lacks the batches of this node's WAL from "
                                     + done.bytes() + " to " + oldest.bytes() + ", and the WAL has dropped them");
             readTo = oldest;
@@ -317,7 +314,7 @@ public final class Metastore implements Stepper {
     private void written(long now) {
         nextCheckNanos = now + CHECK_NANOS;
         failures = 0;
-        telemetry.alarms().clear(ALARM);
+        telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
         samples.clear();
         for (BatchRow batch : pending) {
             telemetry.followed(NAME, batch.id(), batch.arrivalNanos());
@@ -353,6 +350,6 @@ public final class Metastore implements Stepper {
         failures++;
         long backoff = Math.min(LONGEST_BACKOFF_NANOS, SHORTEST_BACKOFF_NANOS << Math.min(failures - 1, 16));
         retryAtNanos = clocks.monotonicNanos() + backoff / 2 + random.nextLong(backoff / 2 + 1);
-        telemetry.alarms().raise(ALARM, detail + "; the node still accepts batches, and adds them to Postgres later");
+        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, detail + "; the node still accepts batches, and adds them to Postgres later");
     }
 }

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -24,7 +25,6 @@ import java.util.Set;
 /// Writes the audit events of this process to `audit.jsonl`, one JSON line each. A full file becomes `audit.1.jsonl`,
 /// after the newest lines of each kind from the one before. Owned by one thread.
 final class AuditFile implements Stepper {
-    static final String ALARM = "audit-file";
     static final String NAME = "audit.jsonl";
     static final String OLD_NAME = "audit.1.jsonl";
 
@@ -73,10 +73,10 @@ final class AuditFile implements Stepper {
             }
             append();
             unwritten.clear();
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.AUDIT_FILE);
             return false;
         } catch (IOException e) {
-            telemetry.alarms().raise(ALARM, file + " cannot be written: " + e + "; events wait, and are then dropped");
+            telemetry.alarms().raise(Alarm.AUDIT_FILE, file + " cannot be written: " + e + "; events wait, and are then dropped");
             return false;
         }
     }

@@ -16,6 +16,7 @@ import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +37,6 @@ final class ClusterRoutes implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
     private static final long LOOK_NANOS = 250_000_000L;
 
-    private static final String ALARM = "no-free-ingest-node";
     private static final Logger LOG = Logger.getLogger(ClusterRoutes.class.getName());
 
     private final IngestLinks connections;
@@ -190,11 +190,11 @@ final class ClusterRoutes implements Stepper {
 
     private void report(Map<NodeId, Fitness> nodes) {
         if (routes == null || nodes.containsValue(Fitness.FREE)) {
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.NO_FREE_INGEST_NODE);
             return;
         }
         Map<NodeId, String> labels = new TreeMap<>();
         nodes.forEach((node, fitness) -> labels.put(node, fitness.label()));
-        telemetry.alarms().raise(ALARM, "no ingest node is free, so clients may be told to retry: " + labels);
+        telemetry.alarms().raise(Alarm.NO_FREE_INGEST_NODE, "no ingest node is free, so clients may be told to retry: " + labels);
     }
 }

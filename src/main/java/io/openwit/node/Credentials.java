@@ -12,6 +12,7 @@ import io.openwit.gateway.Tokens;
 import io.openwit.model.TenantId;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,24 +147,25 @@ final class Credentials {
     ///
     /// @throws CommandException the file cannot be read or is empty
     Optional<Supplier<String>> ofScrapers() throws CommandException {
-        return token(ConfigKeys.PROMETHEUS_TOKEN_FILE, "metrics-token");
+        return token(ConfigKeys.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE);
     }
 
     /// The token of operators; empty if there is none.
     ///
     /// @throws CommandException the file cannot be read or is empty
     Optional<Supplier<String>> ofOperators() throws CommandException {
-        return token(ConfigKeys.ADMIN_TOKEN_FILE, "admin-token");
+        return token(ConfigKeys.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
     }
 
-    private Optional<Supplier<String>> token(ConfigKey<Optional<Path>> key, String loop) throws CommandException {
+    private Optional<Supplier<String>> token(ConfigKey<Optional<Path>> key, String loop, Alarm alarm)
+            throws CommandException {
         Optional<Path> file = wiring.get(key);
         if (file.isEmpty()) {
             return Optional.empty();
         }
         try {
             ReloadedFiles<String> token = ReloadedFiles.open(
-                    loop + "-file",
+                    alarm,
                     List.of(file.get()),
                     (contents, _) -> {
                         String text = new String(contents.getFirst(), UTF_8).strip();

@@ -12,6 +12,7 @@ import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +26,6 @@ import java.util.function.Supplier;
 final class GossipPart {
     private static final String RECEIVER = "gossip";
     private static final String ANNOUNCER = "gossip-state";
-    private static final String ALARM = "gossip-closed";
 
     /// Limits the goodbye to the other members. In a cluster of 100 it takes 2 seconds.
     private static final Duration GOODBYE = Duration.ofSeconds(5);
@@ -57,7 +57,7 @@ final class GossipPart {
                 throw e;
             }
             // Its sample file names the port, which had no effect. Several nodes on a machine may have copies of it.
-            wiring.telemetry().alarms().raise(ALARM, e.getMessage() + "; the node belongs to no cluster");
+            wiring.telemetry().alarms().raise(Alarm.GOSSIP_CLOSED, e.getMessage() + "; the node belongs to no cluster");
             return Optional.empty();
         }
     }
@@ -103,7 +103,7 @@ final class GossipPart {
         }
         try {
             ReloadedFiles<SharedSecret> secret = ReloadedFiles.open(
-                    "gossip-secret-file",
+                    Alarm.GOSSIP_SECRET_FILE,
                     List.of(file.get()),
                     (contents, before) -> {
                         byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);

@@ -12,7 +12,6 @@ import io.openwit.disk.DiskError;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.PacedScrub;
 import io.openwit.disk.UnreadableSectorException;
-import io.openwit.handoff.Handoff;
 import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
 import io.openwit.metastore.Metastore;
@@ -21,6 +20,7 @@ import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
@@ -313,7 +313,7 @@ final class IngestPart {
         Optional<String> ofPostgres = metastore.replacedBy();
         long now = wiring.clocks().monotonicNanos();
         if (ofPostgres.isPresent()
-                || !wiring.telemetry().alarms().standing().containsKey(Handoff.STALE_SENDER)
+                || !wiring.telemetry().alarms().standing().containsKey(Alarm.STALE_SENDER.label())
                 || now - askedStorageNanos < ASK_STORAGE_NANOS) {
             return ofPostgres;
         }

@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ public final class Loops {
             LockSupport.parkNanos(pause.toNanos());
             return true;
         };
-        begin(name, new Loop(stepper, failure, () -> alarms.clear(alarm(name))));
+        begin(name, new Loop(stepper, failure, () -> alarms.clear(Alarm.LOOP, name)));
     }
 
     /// Starts a thread whose loop ends when a step throws. `onFailure` then decides what happens.
@@ -62,16 +63,12 @@ public final class Loops {
     }
 
     private void failed(String name, Throwable thrown) {
-        boolean first = !alarms.standing().containsKey(alarm(name));
-        alarms.raise(alarm(name), "a step of " + name + " failed: " + thrown + "; it is tried again every "
+        boolean first = !alarms.standing().containsKey(Alarm.LOOP.label(name));
+        alarms.raise(Alarm.LOOP, name, "a step of " + name + " failed: " + thrown + "; it is tried again every "
                 + pause.toMillis() + " ms");
         if (first) {
             LOG.log(Level.SEVERE, "step failed: loop=" + name, thrown);
         }
-    }
-
-    private static String alarm(String name) {
-        return "loop-" + name;
     }
 
     /// Ends the loop after its current step, and waits for that.

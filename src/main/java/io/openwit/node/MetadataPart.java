@@ -18,6 +18,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 /// The Postgres of an ingest node: an embedded one in the node's directory, or the one that the configuration names.
 public final class MetadataPart implements AdminApi.Batches {
     private static final Logger LOG = Logger.getLogger(MetadataPart.class.getName());
-    private static final String ALARM = "postgres-unreachable";
     private static final long RETRY_MILLIS = 1_000;
     private static final long NANOS = 1_000_000_000L;
     private static final DateTimeFormatter TIME =
@@ -97,7 +97,7 @@ public final class MetadataPart implements AdminApi.Batches {
             }
             wiring.telemetry()
                     .alarms()
-                    .raise("embedded-postgres", "the embedded Postgres does not start: " + e.getMessage()
+                    .raise(Alarm.EMBEDDED_POSTGRES, "the embedded Postgres does not start: " + e.getMessage()
                             + "; batches are still accepted, and are added to Postgres after a start at which it runs");
             return null;
         }
@@ -160,12 +160,12 @@ public final class MetadataPart implements AdminApi.Batches {
         while (true) {
             try {
                 database.prepare();
-                wiring.telemetry().alarms().clear(ALARM);
+                wiring.telemetry().alarms().clear(Alarm.POSTGRES_UNREACHABLE);
                 return;
             } catch (MetastoreConfigException e) {
                 throw misconfigured(e);
             } catch (IOException e) {
-                wiring.telemetry().alarms().raise(ALARM, String.valueOf(e.getMessage()));
+                wiring.telemetry().alarms().raise(Alarm.POSTGRES_UNREACHABLE, String.valueOf(e.getMessage()));
                 if (!said) {
                     LOG.log(Level.WARNING, "the control node waits for Postgres: address={0}", database.shown());
                     said = true;
@@ -192,12 +192,12 @@ public final class MetadataPart implements AdminApi.Batches {
             try {
                 database.prepare();
                 long epoch = batches.lastEpoch(node).orElse(0);
-                wiring.telemetry().alarms().clear(ALARM);
+                wiring.telemetry().alarms().clear(Alarm.POSTGRES_UNREACHABLE);
                 return OptionalLong.of(epoch);
             } catch (MetastoreConfigException e) {
                 throw misconfigured(e);
             } catch (IOException e) {
-                wiring.telemetry().alarms().raise(ALARM, String.valueOf(e.getMessage()));
+                wiring.telemetry().alarms().raise(Alarm.POSTGRES_UNREACHABLE, String.valueOf(e.getMessage()));
                 if (hasLog) {
                     return OptionalLong.empty();
                 }
@@ -220,7 +220,7 @@ public final class MetadataPart implements AdminApi.Batches {
             } catch (MetastoreConfigException e) {
                 throw misconfigured(e);
             } catch (IOException e) {
-                wiring.telemetry().alarms().raise(ALARM, String.valueOf(e.getMessage()));
+                wiring.telemetry().alarms().raise(Alarm.POSTGRES_UNREACHABLE, String.valueOf(e.getMessage()));
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
             }
         }

@@ -10,6 +10,7 @@ import io.openwit.model.Clocks;
 import io.openwit.node.CutOffFile.Content;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,9 +24,6 @@ import java.util.logging.Logger;
 /// that they had at the start.
 final class ReloadedRules {
     private static final Logger LOG = Logger.getLogger(ReloadedRules.class.getName());
-
-    /// The alarm of a changed file that has a mistake.
-    private static final String ALARM = "config-file";
 
     /// The configuration with which the node was started.
     private final Config started;
@@ -59,7 +57,7 @@ final class ReloadedRules {
     /// @param started the configuration with which the node was started
     static ReloadedFiles<RuleBook> open(Config started, Path file, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
-        return ReloadedFiles.open(ALARM, List.of(file), new ReloadedRules(started)::load, clocks, telemetry);
+        return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), new ReloadedRules(started)::load, clocks, telemetry);
     }
 
     private RuleBook load(List<byte[]> contents, Optional<RuleBook> before) throws MistakenFileException {

@@ -1,13 +1,13 @@
 package io.openwit.node;
 
 import io.openwit.config.ConfigKeys;
+import io.openwit.telemetry.Alarm;
 import java.util.Optional;
 
 /// Ends the work of this process when another one has replaced it as the same node. The process stays to say so, and
 /// takes nothing more.
 final class Replacement {
     private static final String LOOP = "successor";
-    private static final String ALARM = "node-replaced";
 
     private final Wiring wiring;
     private final IngestPart ingest;
@@ -44,7 +44,7 @@ final class Replacement {
         leave.run();
         wiring.telemetry()
                 .alarms()
-                .raise(ALARM, "this process accepts nothing more, because another one has replaced it as node "
+                .raise(Alarm.NODE_REPLACED, "this process accepts nothing more, because another one has replaced it as node "
                         + wiring.get(ConfigKeys.NODE_ID_KEY) + "; stop this process, and send the rows that only it has"
                         + " with `openwit wal replay " + wiring.directory().resolve("wal") + "`: " + why);
         // The partitions go to other members of the group. Here their records would wait for ever.

@@ -3,6 +3,7 @@ package io.openwit.reload;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ public final class ReloadedFiles<T> implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(ReloadedFiles.class.getName());
 
-    private final String name;
+    private final Alarm alarm;
     private final List<Path> files;
     private final Loader<T> loader;
     private final Clocks clocks;
@@ -66,25 +67,25 @@ public final class ReloadedFiles<T> implements Stepper {
 
     /// Reads the files for the first time.
     ///
-    /// @param name of the alarm, such as `tokens-file`
+    /// @param alarm stands while the changed files are refused
     /// @throws MistakenFileException a file cannot be read or has mistakes
     public static <T> ReloadedFiles<T> open(
-            String name, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
+            Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
         List<Stamp> stamps = stamps(files);
         return new ReloadedFiles<>(
-                name, files, loader, clocks, telemetry, stamps, loader.load(contents(files), Optional.empty()));
+                alarm, files, loader, clocks, telemetry, stamps, loader.load(contents(files), Optional.empty()));
     }
 
     private ReloadedFiles(
-            String name,
+            Alarm alarm,
             List<Path> files,
             Loader<T> loader,
             Clocks clocks,
             Telemetry telemetry,
             List<Stamp> read,
             T current) {
-        this.name = name;
+        this.alarm = alarm;
         this.files = List.copyOf(files);
         this.loader = loader;
         this.clocks = clocks;
@@ -125,7 +126,7 @@ public final class ReloadedFiles<T> implements Stepper {
             current = loader.load(contents, Optional.of(current));
             read = stamps;
             mistake = "";
-            telemetry.alarms().clear(name, names());
+            telemetry.alarms().clear(alarm, names());
             telemetry.audit().fileReloaded(names(), "");
             LOG.log(Level.INFO, "file read again: {0}", names());
             return true;
@@ -137,7 +138,7 @@ public final class ReloadedFiles<T> implements Stepper {
             }
             // A file that was missing may come back unchanged.
             read = null;
-            telemetry.alarms().raise(name, names(), mistake + "; what was read before stays in force");
+            telemetry.alarms().raise(alarm, names(), mistake + "; what was read before stays in force");
             return true;
         }
     }

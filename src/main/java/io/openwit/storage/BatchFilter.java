@@ -5,6 +5,7 @@ import io.openwit.disk.DiskFile;
 import io.openwit.model.BatchId;
 import io.openwit.storage.BatchRanges.Range;
 import io.openwit.storage.BatchRanges.Run;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +37,6 @@ final class BatchFilter {
     /// 2 MiB.
     static final int PAGES_IN_MEMORY = 64;
 
-    private static final String ALARM = "storage-index-damaged";
     private static final String COMPLETE = "complete";
     private static final int PAGE_SHIFT = 18;
     private static final int PAGE_MASK = (1 << PAGE_SHIFT) - 1;
@@ -172,7 +172,7 @@ final class BatchFilter {
     synchronized void distrust(String finding) throws IOException {
         isComplete = false;
         generation++;
-        telemetry.alarms().raise(ALARM, finding + "; no row is lost, and storage rebuilds the index by itself");
+        telemetry.alarms().raise(Alarm.STORAGE_INDEX_DAMAGED, finding + "; no row is lost, and storage rebuilds the index by itself");
         disk.createDirectories(layout.known());
         disk.delete(layout.known().resolve(COMPLETE));
         disk.syncDirectory(layout.known());
@@ -188,7 +188,7 @@ final class BatchFilter {
         if (generation == this.generation) {
             disk.replace(layout.known().resolve(COMPLETE));
             isComplete = true;
-            telemetry.alarms().clear(ALARM);
+            telemetry.alarms().clear(Alarm.STORAGE_INDEX_DAMAGED);
         }
     }
 

@@ -7,6 +7,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.Stepper;
 import io.openwit.storage.BatchEncoder.Encoded;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,9 +31,6 @@ import java.util.logging.Logger;
 /// A batch that cannot be converted would block all later ones, so it goes to the [StorageQuarantine]. So do the
 /// batches of a partition whose conversion keeps ending the process. A batch that the disk has damaged becomes a [Gap].
 final class Converter implements Stepper {
-    static final String DAMAGED_ALARM = "storage-batch-damaged";
-
-    private static final String FAILED_ALARM = "storage-parquet-failed";
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
@@ -77,7 +75,7 @@ final class Converter implements Stepper {
         LandedFile segment = next.get();
         try {
             convert(segment);
-            store.telemetry.alarms().clear(FAILED_ALARM);
+            store.telemetry.alarms().clear(Alarm.STORAGE_PARQUET_FAILED);
             return true;
         } catch (IOException e) {
             if (store.isStopping()) {
@@ -86,7 +84,7 @@ final class Converter implements Stepper {
             notBefore = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
             store.telemetry
                     .alarms()
-                    .raise(FAILED_ALARM, segment.file() + ": " + e.getClass().getSimpleName() + ": "
+                    .raise(Alarm.STORAGE_PARQUET_FAILED, segment.file() + ": " + e.getClass().getSimpleName() + ": "
                             + SqlGuard.oneLine(String.valueOf(e.getMessage()))
                             + "; retrying every " + RETRY_AFTER.toSeconds() + " s");
             return false;
@@ -145,7 +143,7 @@ final class Converter implements Stepper {
         String finding = damaged.values().iterator().next()
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more (see the log)");
         store.gaps.open(
-                Layout.nameOf(segment.file()) + ".batches", Gap.of(DAMAGED_ALARM, finding, damaged.keySet(), false));
+                Layout.nameOf(segment.file()) + ".batches", Gap.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
         return store.catalogue.lose(segment, fresh);
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.storage;
 
+import io.openwit.telemetry.Alarm;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,16 +22,16 @@ import java.util.TreeMap;
 ///
 /// @param batches the missing batches of each partition; empty where they are not known
 /// @param isAnywhere whether further rows of unknown partitions are missing
-record Gap(String alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches, boolean isAnywhere) {
+record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches, boolean isAnywhere) {
     static final String KIND = "missing";
 
     private static final String UNKNOWN = "?";
 
-    static Gap of(String alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
+    static Gap of(Alarm alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
         return new Gap(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
     }
 
-    static Gap of(String alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
+    static Gap of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
         SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
         for (LandedBatch batch : lost) {
             BatchRanges its = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
@@ -47,7 +48,7 @@ record Gap(String alarm, String finding, SortedMap<DayPartition, Optional<BatchR
     }
 
     List<String> lines() {
-        List<String> lines = new ArrayList<>(List.of(alarm, finding.replaceAll("\\p{Cntrl}+", " ")));
+        List<String> lines = new ArrayList<>(List.of(alarm.label(), finding.replaceAll("\\p{Cntrl}+", " ")));
         batches.forEach((partition, its) -> lines.add(partition + " " + its.map(BatchRanges::encoded).orElse(UNKNOWN)));
         if (isAnywhere) {
             lines.add(UNKNOWN);
@@ -67,6 +68,7 @@ record Gap(String alarm, String finding, SortedMap<DayPartition, Optional<BatchR
                                 .map(BatchRanges::decode));
             }
         }
-        return new Gap(lines.get(0), lines.get(1), batches, lines.size() > 2 && lines.getLast().equals(UNKNOWN));
+        return new Gap(
+                Alarm.ofLabel(lines.get(0)), lines.get(1), batches, lines.size() > 2 && lines.getLast().equals(UNKNOWN));
     }
 }

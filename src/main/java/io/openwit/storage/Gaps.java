@@ -3,6 +3,7 @@ package io.openwit.storage;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +29,6 @@ import java.util.logging.Logger;
 /// dropped. The operator deletes it if storage does not know the batches, or to give the rows up.
 final class Gaps {
     static final String SUFFIX = ".missing";
-    static final String STATE_ALARM = "storage-state-damaged";
 
     /// Further damaged files stay where they are, and queries that need them fail all the same.
     static final int MAX_OPEN = 1000;
@@ -44,12 +44,12 @@ final class Gaps {
     private final SortedMap<String, Open> open = new ConcurrentSkipListMap<>();
 
     /// The alarms that stand for open gaps.
-    private final Set<String> raised = new HashSet<>();
+    private final Set<Alarm> raised = new HashSet<>();
 
     private final AtomicLong closedCount = new AtomicLong();
 
     /// What is kept of a gap in memory. Its batches stay in the note.
-    private record Open(String alarm, String detail, Set<DayPartition> partitions, boolean isAnywhere) {
+    private record Open(Alarm alarm, String detail, Set<DayPartition> partitions, boolean isAnywhere) {
         boolean touches(Predicate<DayPartition> needed) {
             return isAnywhere || partitions.stream().anyMatch(needed);
         }
@@ -77,7 +77,7 @@ final class Gaps {
         try {
             return CheckedText.read(layout.disk(), note(name), Gap.KIND, Gap::parse);
         } catch (DamagedFileException e) {
-            return Optional.of(Gap.of(STATE_ALARM, String.valueOf(e.getMessage()), List.of(), true));
+            return Optional.of(Gap.of(Alarm.STORAGE_STATE_DAMAGED, String.valueOf(e.getMessage()), List.of(), true));
         }
     }
 
@@ -106,7 +106,7 @@ final class Gaps {
     }
 
     /// The alarm of a gap in one of the needed partitions; empty if there is no such gap.
-    Optional<String> alarmFor(Predicate<DayPartition> needed) {
+    Optional<Alarm> alarmFor(Predicate<DayPartition> needed) {
         return open.values().stream().filter(gap -> gap.touches(needed)).map(Open::alarm).findFirst();
     }
 
@@ -117,7 +117,7 @@ final class Gaps {
                 Optional<Gap> gap = read(each.getKey());
                 if (gap.isEmpty() || isSettled(gap.get(), settled)) {
                     close(each.getKey());
-                } else if (!gap.get().alarm().equals(each.getValue().alarm)) {
+                } else if (gap.get().alarm() != each.getValue().alarm) {
                     // The note itself has been damaged.
                     remember(each.getKey(), gap.get());
                     publish();
@@ -171,7 +171,7 @@ final class Gaps {
     }
 
     private synchronized void publish() {
-        Map<String, List<String>> details = new TreeMap<>();
+        Map<Alarm, List<String>> details = new TreeMap<>();
         open.values().forEach(gap -> details.computeIfAbsent(gap.alarm, absent -> new ArrayList<>()).add(gap.detail));
         details.forEach((alarm, all) -> {
             int named = Math.min(all.size(), MAX_NAMED_IN_ALARM);

@@ -9,6 +9,7 @@ import io.openwit.model.Signal;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.ParquetFooter;
 import io.openwit.storage.BatchEncoder.Encoded;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -204,11 +205,11 @@ final class LandedCopies {
             catalogue.requestClose(segment.number());
             synchronized (this) {
                 if (catalogue.isPending(segment.number())) {
-                    telemetry.alarms().raise(Converter.DAMAGED_ALARM, segment.file().toString(), finding.get()
+                    telemetry.alarms().raise(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString(), finding.get()
                             + "; when the file is converted, send the rows again with `openwit archive restore`");
                 }
             }
-            throw Snapshot.missing(Converter.DAMAGED_ALARM);
+            throw Snapshot.missing(Alarm.STORAGE_BATCH_DAMAGED);
         }
     }
 
@@ -283,7 +284,7 @@ final class LandedCopies {
     /// Deletes the copies of a landing file that has left the catalogue, as soon as no query reads them.
     synchronized void converted(LandedFile segment) {
         retire(key -> key.landing == segment.number());
-        telemetry.alarms().clear(Converter.DAMAGED_ALARM, segment.file().toString());
+        telemetry.alarms().clear(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString());
     }
 
     /// Deletes all copies, as soon as no query reads them.

@@ -11,6 +11,7 @@ import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.storage.KnownBatches.Copy;
 import io.openwit.storage.LandingFile.Arrival;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -36,8 +37,6 @@ import java.util.random.RandomGenerator;
 /// Only this class decides whether a batch is new and its sender current, and only it writes landing files. Its steps
 /// run on the thread `storage-lander`. The streams' threads call [#offer].
 final class Lander implements Stepper, AutoCloseable {
-    private static final String WRITE_ALARM = "storage-write-failed";
-
     private static final long MAX_GROUP_BYTES = 32L << 20;
     private static final int MAX_GROUP_BATCHES = 1024;
 
@@ -335,7 +334,7 @@ final class Lander implements Stepper, AutoCloseable {
             }
             if (!fresh.isEmpty()) {
                 landings.store(fresh);
-                telemetry.alarms().clear(WRITE_ALARM);
+                telemetry.alarms().clear(Alarm.STORAGE_WRITE_FAILED);
             }
             return Optional.empty();
         } catch (IOException e) {
@@ -350,7 +349,7 @@ final class Lander implements Stepper, AutoCloseable {
     }
 
     private NotNow refuse(String detail) {
-        telemetry.alarms().raise(WRITE_ALARM, detail + "; batches are refused until this succeeds");
+        telemetry.alarms().raise(Alarm.STORAGE_WRITE_FAILED, detail + "; batches are refused until this succeeds");
         return new NotNow(detail);
     }
 

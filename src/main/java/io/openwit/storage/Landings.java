@@ -1,6 +1,7 @@
 package io.openwit.storage;
 
 import io.openwit.storage.LandingFile.Arrival;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
 import java.io.Closeable;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 /// Appends batches to the open landing file, and closes it when it is full or old. Owned by the [Lander].
 final class Landings {
     private static final Logger LOG = Logger.getLogger(Landings.class.getName());
-    private static final String DISK_ALARM = "storage-disk-failed";
 
     /// A landing file with this many batches is closed, even if they have few rows. So conversion can begin before the
     /// batches reach the limit of [Catalogue#admits].
@@ -85,7 +85,7 @@ final class Landings {
             poison = "storage's disk failed: " + e.getMessage();
             store.telemetry
                     .alarms()
-                    .raise(DISK_ALARM, e.getMessage() + "; storage accepts no batches until it is restarted");
+                    .raise(Alarm.STORAGE_DISK_FAILED, e.getMessage() + "; storage accepts no batches until it is restarted");
             try (Closeable _ = () -> close("disk-failed")) {
                 throw e;
             }

@@ -2,6 +2,7 @@ package io.openwit.storage;
 
 import io.openwit.model.BatchId;
 import io.openwit.storage.BatchRanges.Run;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.util.Iterator;
@@ -15,8 +16,6 @@ import java.util.logging.Logger;
 /// Each sender names the last batch that storage acknowledged, and this class checks that storage has taken it.
 /// Owned by the lander.
 final class LostBatches {
-    static final String ALARM = "storage-set-back";
-
     private static final Logger LOG = Logger.getLogger(LostBatches.class.getName());
 
     /// Maximum number of node runs, and of missing batches, that are remembered. In practice there are fewer.
@@ -58,7 +57,7 @@ final class LostBatches {
                     && !hasTaken(settled, origin)
                     && !isDropped(settled, origin)
                     && missing.putIfAbsent(settled, origin) == null) {
-                telemetry.alarms().raise(ALARM, settled.toString(), "batch " + settled
+                telemetry.alarms().raise(Alarm.STORAGE_SET_BACK, settled.toString(), "batch " + settled
                         + " was acknowledged but is missing, and earlier batches may be missing too; if this storage"
                         + " was restored from an older copy, send the days since then again with"
                         + " `openwit archive restore`");
@@ -75,7 +74,7 @@ final class LostBatches {
             Map.Entry<BatchId, Optional<BatchId>> batch = each.next();
             if (hasTaken(batch.getKey(), batch.getValue())) {
                 each.remove();
-                telemetry.alarms().clear(ALARM, batch.getKey().toString());
+                telemetry.alarms().clear(Alarm.STORAGE_SET_BACK, batch.getKey().toString());
             }
         }
     }

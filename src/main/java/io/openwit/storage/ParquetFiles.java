@@ -4,6 +4,7 @@ import io.openwit.disk.DamagedFileException;
 import io.openwit.model.BatchId;
 import io.openwit.parquet.ParquetFooter;
 import io.openwit.storage.BatchRanges.Range;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// The directories and [ExpectedFiles] are the only lists of the files. Neither a start nor the heap therefore depends
 /// on how many there are.
 final class ParquetFiles {
-    static final String DAMAGED_ALARM = "storage-parquet-damaged";
-
     private static final Logger LOG = Logger.getLogger(ParquetFiles.class.getName());
 
     private final Layout layout;
@@ -261,7 +260,7 @@ final class ParquetFiles {
             }
         } catch (IOException e) {
             unreadable.set(path);
-            telemetry.alarms().raise(DAMAGED_ALARM, path + " cannot be read: "
+            telemetry.alarms().raise(Alarm.STORAGE_PARQUET_DAMAGED, path + " cannot be read: "
                     + SqlGuard.oneLine(String.valueOf(e.getMessage())) + "; queries that need it fail; if that lasts,"
                     + " move it away and send its rows again with `openwit archive restore`");
             throw e;
@@ -276,7 +275,7 @@ final class ParquetFiles {
                 checks.verifyWhole(path, false);
             }
             if (path != null && unreadable.compareAndSet(path, null)) {
-                telemetry.alarms().clear(DAMAGED_ALARM);
+                telemetry.alarms().clear(Alarm.STORAGE_PARQUET_DAMAGED);
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "still unreadable: {0}", e.getMessage());
@@ -299,7 +298,7 @@ final class ParquetFiles {
         boolean exists = layout.disk().exists(path);
         if (exists || !gaps.isOpen(name)) {
             String text = exists ? SqlGuard.oneLine(String.valueOf(finding.getMessage())) : path + " has disappeared";
-            gaps.open(name, Gap.of(DAMAGED_ALARM, text, partition, lostBatches(path)));
+            gaps.open(name, Gap.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
             if (exists) {
                 quarantine.keep(path, name);
             }

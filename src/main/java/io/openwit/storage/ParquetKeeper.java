@@ -3,6 +3,7 @@ package io.openwit.storage;
 import io.openwit.disk.Disk;
 import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -21,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 /// reads it, and the keeper goes on meanwhile.
 final class ParquetKeeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(ParquetKeeper.class.getName());
-    private static final String COMPACTION_ALARM = "storage-compaction-failed";
-    private static final String RETENTION_ALARM = "storage-retention-failed";
     private static final long LOOK_NANOS = 10_000_000_000L;
     private static final long RETRY_NANOS = 60_000_000_000L;
 
@@ -74,11 +73,11 @@ final class ParquetKeeper implements Stepper {
             hasWorked |= expire();
             // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
             survey();
-            store.telemetry.alarms().clear(COMPACTION_ALARM);
+            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED);
             return merge(now) || hasWorked;
         } catch (IOException e) {
             notBeforeNanos = now + RETRY_NANOS;
-            store.telemetry.alarms().raise(COMPACTION_ALARM, "Parquet files cannot be listed or deleted: " + e);
+            store.telemetry.alarms().raise(Alarm.STORAGE_COMPACTION_FAILED, "Parquet files cannot be listed or deleted: " + e);
             return false;
         }
     }
@@ -111,11 +110,11 @@ final class ParquetKeeper implements Stepper {
     private void look(long now) {
         try {
             store.retention.look();
-            store.telemetry.alarms().clear(RETENTION_ALARM);
+            store.telemetry.alarms().clear(Alarm.STORAGE_RETENTION_FAILED);
         } catch (IOException e) {
             store.telemetry
                     .alarms()
-                    .raise(RETENTION_ALARM, "no days are dropped, because the first day to keep cannot be saved: "
+                    .raise(Alarm.STORAGE_RETENTION_FAILED, "no days are dropped, because the first day to keep cannot be saved: "
                             + e.getMessage());
         }
         catalogue.takeChanged().forEach(merges::changed);
@@ -213,13 +212,13 @@ final class ParquetKeeper implements Stepper {
                 case POSTPONE -> merges.retryAt(partition, now + LOOK_NANOS);
                 case GIVE_UP -> {}
             }
-            store.telemetry.alarms().clear(COMPACTION_ALARM, directory.toString());
+            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED, directory.toString());
         } catch (IOException e) {
             if (!store.isStopping()) {
                 merges.retryAt(partition, now + RETRY_NANOS);
                 store.telemetry
                         .alarms()
-                        .raise(COMPACTION_ALARM, directory.toString(), "the files in " + directory
+                        .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
                                 + " cannot be merged: " + SqlGuard.oneLine(String.valueOf(e.getMessage())));
             }
         }

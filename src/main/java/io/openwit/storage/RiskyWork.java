@@ -2,6 +2,7 @@ package io.openwit.storage;
 
 import io.openwit.disk.Attempts;
 import io.openwit.disk.Attempts.Advice;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -9,8 +10,6 @@ import java.io.IOException;
 /// Runs the work that each start would repeat if it ended the process, and raises the alarm for work that is set aside.
 /// See [Attempts]. Thread-safe.
 final class RiskyWork implements Closeable {
-    static final String ALARM = "storage-work-set-aside";
-
     private final Attempts attempts;
     private final Telemetry telemetry;
 
@@ -31,10 +30,10 @@ final class RiskyWork implements Closeable {
         switch (advice) {
             case RUN -> {}
             case POSTPONE ->
-                telemetry.alarms().raise(ALARM, work, "two processes have died during " + work + "; it gets a last"
+                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work, "two processes have died during " + work + "; it gets a last"
                         + " attempt " + Attempts.LAST_ATTEMPT_AFTER.toSeconds() + " s after the start");
             case GIVE_UP ->
-                telemetry.alarms().raise(ALARM, work, "three processes have died during " + work + ", so it is left"
+                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work, "three processes have died during " + work + ", so it is left"
                         + " out; to try again, give the node more memory, delete " + attempts.path() + " and restart");
         }
         return advice;
@@ -43,7 +42,7 @@ final class RiskyWork implements Closeable {
     /// Runs the work, and clears its alarm if it succeeds.
     <T> T run(String work, Attempts.Work<T> steps) throws IOException {
         T result = attempts.run(work, steps);
-        telemetry.alarms().clear(ALARM, work);
+        telemetry.alarms().clear(Alarm.STORAGE_WORK_SET_ASIDE, work);
         return result;
     }
 

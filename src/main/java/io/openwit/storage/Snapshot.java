@@ -8,6 +8,7 @@ import static java.util.stream.Collectors.toSet;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.parquet.FileTimes;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ final class Snapshot implements AutoCloseable {
 
     /// The warning names no batch, because the batch may be of another tenant.
     static final String SET_ASIDE = "the answer may lack rows, because storage has set aside batches that it cannot"
-            + " convert; alarm " + StorageQuarantine.BATCH_ALARM + " tells the operator how to restore them";
+            + " convert; alarm " + Alarm.STORAGE_BATCH_QUARANTINED + " tells the operator how to restore them";
 
     private static final Logger LOG = Logger.getLogger(Snapshot.class.getName());
 
@@ -150,7 +151,7 @@ final class Snapshot implements AutoCloseable {
     private void verify(ParquetFile file, boolean whole) throws IOException, QueryFailedException {
         nanosLeft();
         if (!store.parquet.verify(file, whole)) {
-            throw missing(ParquetFiles.DAMAGED_ALARM);
+            throw missing(Alarm.STORAGE_PARQUET_DAMAGED);
         }
     }
 
@@ -172,14 +173,14 @@ final class Snapshot implements AutoCloseable {
     }
 
     private void failAtGap() throws QueryFailedException {
-        Optional<String> alarm = store.gaps.alarmFor(this::needs);
+        Optional<Alarm> alarm = store.gaps.alarmFor(this::needs);
         if (alarm.isPresent()) {
             throw missing(alarm.get());
         }
     }
 
     /// The message names no file, because the file may be of another tenant.
-    static QueryFailedException missing(String alarm) {
+    static QueryFailedException missing(Alarm alarm) {
         return new QueryFailedException(FAILED, "the answer would lack rows, because a file of storage is damaged;"
                 + " alarm " + alarm + " tells the operator how to restore them");
     }

@@ -4,6 +4,7 @@ import io.openwit.columnar.Schemas;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.model.BatchId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,6 @@ import java.util.regex.Pattern;
 /// process.
 final class StorageQuarantine {
     static final String BATCH_SUFFIX = ".arrows";
-    static final String BATCH_ALARM = "storage-batch-quarantined";
 
     private static final Logger LOG = Logger.getLogger(StorageQuarantine.class.getName());
     private static final String NOTE_KIND = "partition";
@@ -70,7 +70,7 @@ final class StorageQuarantine {
             return CheckedText.read(disk, file, kind, parser);
         } catch (DamagedFileException e) {
             keep(file, Layout.nameOf(file) + ".damaged");
-            telemetry.alarms().raise(Gaps.STATE_ALARM, file.toString(), e.getMessage() + "; its bytes are kept in "
+            telemetry.alarms().raise(Alarm.STORAGE_STATE_DAMAGED, file.toString(), e.getMessage() + "; its bytes are kept in "
                     + layout.quarantine() + "; no row is lost and nothing must be restored, but " + consequence);
             return Optional.empty();
         }
@@ -104,8 +104,8 @@ final class StorageQuarantine {
         batches.keySet().retainAll(present);
         present.forEach(name -> batches.put(name, batches.getOrDefault(name, Optional.empty()).or(() -> noted(name))));
         if (present.isEmpty()) {
-            telemetry.alarms().clear(BATCH_ALARM);
-        } else if (!telemetry.alarms().standing().containsKey(BATCH_ALARM)) {
+            telemetry.alarms().clear(Alarm.STORAGE_BATCH_QUARANTINED);
+        } else if (!telemetry.alarms().standing().containsKey(Alarm.STORAGE_BATCH_QUARANTINED.label())) {
             raise(layout.quarantine().resolve(present.first()) + (present.size() == 1 ? "" : " and others")
                     + " could not be converted; the rows are missing from SQL");
         }
@@ -130,7 +130,7 @@ final class StorageQuarantine {
     }
 
     private void raise(String finding) {
-        telemetry.alarms().raise(BATCH_ALARM, finding + "; to try again, move the files *" + BATCH_SUFFIX
+        telemetry.alarms().raise(Alarm.STORAGE_BATCH_QUARANTINED, finding + "; to try again, move the files *" + BATCH_SUFFIX
                 + " away and send the rows with `openwit archive restore`");
     }
 

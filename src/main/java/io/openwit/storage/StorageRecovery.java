@@ -2,6 +2,7 @@ package io.openwit.storage;
 
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.logging.Logger;
 /// one.
 final class StorageRecovery {
     private static final Logger LOG = Logger.getLogger(StorageRecovery.class.getName());
-    private static final String DAMAGED_ALARM = "storage-landing-damaged";
 
     private final Store store;
     private final Layout layout;
@@ -81,7 +81,7 @@ final class StorageRecovery {
             }
         }
         String finding = file + (exists ? " is damaged: it has lost all its batches" : " has disappeared");
-        store.gaps.open(Layout.nameOf(file), Gap.of(DAMAGED_ALARM, finding, List.of(), true));
+        store.gaps.open(Layout.nameOf(file), Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
         layout.expected().remove(List.of(file));
         if (exists) {
             store.quarantine.keep(file, Layout.nameOf(file));
@@ -122,9 +122,9 @@ final class StorageRecovery {
                     : "the rows of batch " + contents.damaged().getFirst().id()
                             + (contents.damaged().size() == 1 ? "" : " and others") + " have changed");
             store.gaps.open(
-                    Layout.nameOf(file), Gap.of(DAMAGED_ALARM, finding, contents.damaged(), contents.lostBytes() > 0));
+                    Layout.nameOf(file), Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
         } else if (contents.isHeaderDamaged()) {
-            store.telemetry.alarms().raise(DAMAGED_ALARM, file.toString(), "the header of " + file + " is damaged; no"
+            store.telemetry.alarms().raise(Alarm.STORAGE_LANDING_DAMAGED, file.toString(), "the header of " + file + " is damaged; no"
                     + " row is lost and nothing must be restored; its bytes are kept in " + layout.quarantine());
         }
         if (contents.tornBytes() > 0) {

@@ -24,31 +24,32 @@ public final class Alarms {
 
     /// Raises an alarm, or updates its detail.
     ///
-    /// @param name a fixed name in lower case with dashes, such as `postgres-unreachable`; it is the value of a metric
-    ///     label
     /// @param detail one line: what happened, where, and what to do
-    public void raise(String name, String detail) {
-        raise(name, NO_SUBJECT, detail);
+    public void raise(Alarm alarm, String detail) {
+        raise(alarm, NO_SUBJECT, detail);
     }
 
     /// Raises an alarm for one of its subjects, or updates the detail.
-    public synchronized void raise(String name, String subject, String detail) {
+    public synchronized void raise(Alarm alarm, String subject, String detail) {
+        String name = alarm.label(subject);
         if (standing.computeIfAbsent(name, absent -> new TreeMap<>()).put(subject, detail) == null) {
             metrics.alarms.labelValues(name).set(1);
             LOG.log(Level.WARNING, "alarm raised: {0}: {1}", new Object[] {name, detail});
         }
     }
 
-    public void clear(String name) {
-        clear(name, NO_SUBJECT);
+    public void clear(Alarm alarm) {
+        clear(alarm, NO_SUBJECT);
     }
 
-    public synchronized void clear(String name, String subject) {
+    public synchronized void clear(Alarm alarm, String subject) {
+        String name = alarm.label(subject);
         Map<String, String> subjects = standing.get(name);
         if (subjects == null || subjects.remove(subject) == null) {
             return;
         }
-        LOG.log(Level.INFO, "alarm cleared: {0}{1}", new Object[] {name, subject.isEmpty() ? "" : ": " + subject});
+        boolean isNameEnough = subject.isEmpty() || !name.equals(alarm.label());
+        LOG.log(Level.INFO, "alarm cleared: {0}", isNameEnough ? name : name + ": " + subject);
         if (subjects.isEmpty()) {
             standing.remove(name);
             metrics.alarms.labelValues(name).set(0);

@@ -7,6 +7,7 @@ import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.ServerTls.ClientCertificates;
 import java.io.IOException;
@@ -31,15 +32,6 @@ import javax.net.ssl.SSLContext;
 ///
 /// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
 public final class Certificates implements Stepper {
-    /// Alarm for files with a mistake.
-    static final String MISTAKEN = "certificate-file";
-
-    /// Alarm for a certificate that ends soon, or has ended.
-    static final String ENDING = "certificate-ending";
-
-    /// Alarm for a certificate that this process shows as a client, although its usages do not allow that.
-    static final String UNFIT = "certificate-usage";
-
     /// Interval at which doors with CAs forget their sessions, and check the certificates of their open connections.
     static final long RECHECK_NANOS = 10_000_000_000L;
 
@@ -104,7 +96,7 @@ public final class Certificates implements Stepper {
         Shown known = shown.get(both);
         if (known == null) {
             ReloadedFiles<Identity> opened = ReloadedFiles.open(
-                    MISTAKEN,
+                    Alarm.CERTIFICATE_FILE,
                     both,
                     (contents, _) -> Identity.of(
                             () -> new PemFile(both.get(0), contents.get(0)),
@@ -126,7 +118,7 @@ public final class Certificates implements Stepper {
         Trusted known = trusted.get(file);
         if (known == null) {
             ReloadedFiles<List<X509Certificate>> opened = ReloadedFiles.open(
-                    MISTAKEN,
+                    Alarm.CERTIFICATE_FILE,
                     List.of(file),
                     (contents, _) -> new PemFile(file, contents.getFirst()).certificates(),
                     clocks,
@@ -196,16 +188,16 @@ public final class Certificates implements Stepper {
 
     private void watch(Shown each) {
         CertificateChain chain = each.files().current().chain();
-        alarm(ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));
+        alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));
         if (shownAsClient.contains(each)) {
-            alarm(UNFIT, each.file(), chain.unfitForClients());
+            alarm(Alarm.CERTIFICATE_USAGE, each.file(), chain.unfitForClients());
         }
     }
 
-    private void alarm(String name, Path file, Optional<String> finding) {
+    private void alarm(Alarm alarm, Path file, Optional<String> finding) {
         finding.ifPresentOrElse(
-                words -> telemetry.alarms().raise(name, file.toString(), file + ": " + words),
-                () -> telemetry.alarms().clear(name, file.toString()));
+                words -> telemetry.alarms().raise(alarm, file.toString(), file + ": " + words),
+                () -> telemetry.alarms().clear(alarm, file.toString()));
     }
 
     private void recheckClients() {

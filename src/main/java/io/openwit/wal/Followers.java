@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.disk.Disk;
 import io.openwit.disk.UnreadableSectorException;
 import io.openwit.model.Bell;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -76,7 +77,7 @@ public final class Followers implements Iterable<Follower> {
             telemetry
                     .alarms()
                     .raise(
-                            "follower-position-damaged",
+                            Alarm.FOLLOWER_POSITION_DAMAGED,
                             "the position of follower " + name
                                     + " cannot be read; it begins at the oldest segment again");
             LOG.log(Level.WARNING, "follower position damaged: follower={0}", name);
@@ -174,7 +175,7 @@ public final class Followers implements Iterable<Follower> {
             telemetry
                     .alarms()
                     .raise(
-                            "wal-end-missing",
+                            Alarm.WAL_END_MISSING,
                             directory + " ends at " + walEnd + ", but a follower has been at " + farthest
                                     + ": the last segment is missing or was never forced");
         }

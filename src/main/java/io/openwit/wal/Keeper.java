@@ -4,6 +4,7 @@ import io.openwit.disk.Disk;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -17,9 +18,6 @@ import java.util.logging.Logger;
 /// Owned by the thread that steps it.
 final class Keeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(Keeper.class.getName());
-    private static final String FAILING = "wal-keeper-failing";
-    private static final String MISSING = "wal-segment-missing";
-    private static final String FULL = "wal-full";
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     private final WalConfig config;
@@ -81,14 +79,14 @@ final class Keeper implements Stepper {
         try {
             // Recycle first: it makes room, and a recycled file need not be written again.
             boolean worked = recycle() || dropHeads() || writeHeads() || spares.prepare();
-            telemetry.alarms().clear(FAILING);
+            telemetry.alarms().clear(Alarm.WAL_KEEPER_FAILING);
             return worked;
         } catch (WalFullException _) {
             pausedUntilNanos = now + SECOND_NANOS; // the gauges, the alarm and every refused request report it
         } catch (IOException e) {
             pausedUntilNanos = now + SECOND_NANOS;
             LOG.log(Level.WARNING, "housekeeping of the WAL failed and will be tried again: {0}", String.valueOf(e));
-            telemetry.alarms().raise(FAILING, "segments are not prepared or recycled: " + e);
+            telemetry.alarms().raise(Alarm.WAL_KEEPER_FAILING, "segments are not prepared or recycled: " + e);
         }
         return false;
     }
@@ -118,9 +116,9 @@ final class Keeper implements Stepper {
     private void checkRoom() {
         String whyNone = room.whyNone(0);
         if (whyNone == null) {
-            telemetry.alarms().clear(FULL);
+            telemetry.alarms().clear(Alarm.WAL_FULL);
         } else {
-            telemetry.alarms().raise(FULL, whyNone + "; clients are asked to retry later");
+            telemetry.alarms().raise(Alarm.WAL_FULL, whyNone + "; clients are asked to retry later");
         }
     }
 
@@ -135,9 +133,9 @@ final class Keeper implements Stepper {
             }
         }
         if (missing == null) {
-            telemetry.alarms().clear(MISSING);
+            telemetry.alarms().clear(Alarm.WAL_SEGMENT_MISSING);
         } else {
-            telemetry.alarms().raise(MISSING, missing.path() + " is gone, and this node did not remove it");
+            telemetry.alarms().raise(Alarm.WAL_SEGMENT_MISSING, missing.path() + " is gone, and this node did not remove it");
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.wal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.disk.Disk;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,7 +26,6 @@ final class Quarantine {
 
     private static final Logger LOG = Logger.getLogger(Quarantine.class.getName());
     private static final Pattern FILE = Pattern.compile("damage-(\\d{1,18})-(\\d{1,18})\\.txt");
-    private static final String ALARM = "wal-damaged";
 
     private final Disk disk;
     private final Path directory;
@@ -46,7 +46,7 @@ final class Quarantine {
         }
         if (!ranges.isEmpty()) {
             telemetry.alarms().raise(
-                    ALARM,
+                    Alarm.WAL_DAMAGED,
                     directory + " has " + ranges.size()
                             + " records of damage: read damage-*.txt there, and remove them when the damage is dealt with");
         }
@@ -63,7 +63,7 @@ final class Quarantine {
         ranges.merge(from, to, Math::max);
         telemetry.metrics().walCorruptGroups.inc();
         LOG.log(Level.SEVERE, "WAL is damaged: from={0} to={1} {2}", new Object[] {from, to, where});
-        telemetry.alarms().raise(ALARM, where + "; the rest is delivered, see damage-*.txt and `wal verify`");
+        telemetry.alarms().raise(Alarm.WAL_DAMAGED, where + "; the rest is delivered, see damage-*.txt and `wal verify`");
         if (ranges.size() <= MAX_RECORDED) {
             try {
                 record(from, to, where);

@@ -1,6 +1,7 @@
 package io.openwit.wal;
 
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +29,6 @@ public final class WalClock {
 
     private static final String HOW_TO_CONFIRM =
             "; if the clock is right now, create an empty file " + CONFIRMED + " in the directory of the WAL";
-    private static final String JUMPED = "clock-jumped";
-    private static final String SUSPECT = "clock-suspect";
 
     private final Clocks clocks;
     private final Alarms alarms;
@@ -70,7 +69,7 @@ public final class WalClock {
         if (last != null && Math.abs(wall - last.arrivalNanos()) > DAY_NANOS) {
             suspect = true;
             alarms.raise(
-                    SUSPECT,
+                    Alarm.CLOCK_SUSPECT,
                     "the clock is more than a day from the last arrival in the WAL (clock " + wall + " ns, arrival "
                             + last.arrivalNanos()
                             + " ns); nothing is deleted or refused because of its age for ten minutes"
@@ -109,18 +108,18 @@ public final class WalClock {
         if (away) {
             trustSinceNanos = clocks.monotonicNanos();
             alarms.raise(
-                    JUMPED,
+                    Alarm.CLOCK_JUMPED,
                     "the clock is " + (wall - steady) / 1_000_000_000L
                             + " s from where it should be; arrivals follow the monotonic clock" + HOW_TO_CONFIRM);
         } else if (jumped) {
-            alarms.clear(JUMPED);
+            alarms.clear(Alarm.CLOCK_JUMPED);
         }
         jumped = away;
     }
 
     private void trust() {
         suspect = false;
-        alarms.clear(SUSPECT);
+        alarms.clear(Alarm.CLOCK_SUSPECT);
     }
 
     /// The current time as the next arrival would have it, in nanoseconds since 1970. Advances also if nothing arrives.

@@ -13,6 +13,7 @@ import io.openwit.admin.QueryRefusedException.Kind;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,8 +36,6 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -221,7 +220,7 @@ class AdminServerTest {
 
     @Test
     void readinessNamesWhatIsWrong() throws Exception {
-        telemetry.alarms().raise("postgres-unreachable", "it is away");
+        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, "it is away");
         ready = false;
 
         HttpResponse<String> answer = get("/health/ready");

@@ -12,6 +12,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -111,14 +112,14 @@ class TokensTest {
         look(tokens);
 
         assertThat(tokens.find("secret-1")).isPresent();
-        assertThat(telemetry.alarms().standing().get(TokenFile.ALARM))
+        assertThat(telemetry.alarms().standing().get(Alarm.TOKENS_FILE.label()))
                 .contains(file.toString())
                 .contains(":1: ");
 
         Files.delete(file);
         look(tokens);
         assertThat(tokens.find("secret-1")).isPresent();
-        assertThat(telemetry.alarms().standing()).containsKey(TokenFile.ALARM);
+        assertThat(telemetry.alarms().standing()).containsKey(Alarm.TOKENS_FILE.label());
 
         write("web-2 secret-2 acme");
         look(tokens);
@@ -150,7 +151,7 @@ class TokensTest {
         look(tokens);
 
         assertThat(tokens.find("secret-1")).isPresent();
-        assertThat(telemetry.alarms().standing().get(TokenFile.ALARM)).contains("has no tokens");
+        assertThat(telemetry.alarms().standing().get(Alarm.TOKENS_FILE.label())).contains("has no tokens");
     }
 
     /// Checks the file twice, because a change takes effect only when the file is complete.

@@ -10,6 +10,7 @@ import io.openwit.metastore.BatchInfo.State;
 import io.openwit.model.BatchId;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import java.io.IOException;
@@ -218,7 +219,7 @@ class MetastoreTest {
 
     @Test
     void theAlarmOfAStartWithoutPostgresEndsWhenItIsThere() {
-        telemetry.alarms().raise("postgres-unreachable", "raised by the start");
+        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, "raised by the start");
 
         metastore.step();
 

@@ -3,6 +3,7 @@ package io.openwit.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
@@ -78,7 +79,7 @@ class AuditFileTest {
         AuditFile audit = new AuditFile(dir, telemetry, AuditFile.MAX_BYTES);
         telemetry.audit().quotaReached("acme", "rows_per_second", "grpc");
         audit.step();
-        assertThat(telemetry.alarms().standing()).containsKey(AuditFile.ALARM);
+        assertThat(telemetry.alarms().standing()).containsKey(Alarm.AUDIT_FILE.label());
 
         for (int i = 0; i < 10_000; i++) {
             telemetry.audit().accessRefused("http", "127.0.0.1:5", "no token");

@@ -7,6 +7,7 @@ import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ class GapsTest {
         assertThat(parquetFiles()).hasSize(Compaction.ENOUGH + 1);
         disk.flip(parquetFiles().getLast(), 40, 1);
 
-        assertThatThrownBy(process::bodies).hasMessageContaining(ParquetFiles.DAMAGED_ALARM);
+        assertThatThrownBy(process::bodies).hasMessageContaining(Alarm.STORAGE_PARQUET_DAMAGED.label());
 
         assertThat(process.bodies()).hasSize(Compaction.ENOUGH).doesNotHaveDuplicates();
         assertThat(process.alarms()).isEmpty();
@@ -101,7 +102,7 @@ class GapsTest {
 
         disk.delete(file);
 
-        assertThatThrownBy(process::bodies).hasMessageContaining(ParquetFiles.DAMAGED_ALARM);
+        assertThatThrownBy(process::bodies).hasMessageContaining(Alarm.STORAGE_PARQUET_DAMAGED.label());
     }
 
     @Test
@@ -111,7 +112,7 @@ class GapsTest {
         List<Path> files = store(FIRST, new Rows(3, "acme", SealedLogs.MIDNIGHT, 1), NEXT_DAY);
         keepAfter(Duration.ofMinutes(11));
         disk.flip(files.getFirst(), 40, 1);
-        assertThatThrownBy(process::bodies).hasMessageContaining(ParquetFiles.DAMAGED_ALARM);
+        assertThatThrownBy(process::bodies).hasMessageContaining(Alarm.STORAGE_PARQUET_DAMAGED.label());
         disk.capacity(0);
 
         keepAfter(Duration.ofDays(1));

@@ -5,6 +5,7 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.model.Signal;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ class LostBatchesTest {
     void aStorageThatHasNeverSeenTheStartOfANodeHasDroppedNothingOfIt() throws Exception {
         try (RunningStorage storage = RunningStorage.start(withRetention(dir))) {
             put(storage, 2, 1);
-            assertThat(storage.telemetry.alarms().standing().get(LostBatches.ALARM)).contains(id(1));
+            assertThat(storage.telemetry.alarms().standing().get(Alarm.STORAGE_SET_BACK.label())).contains(id(1));
         }
     }
 
@@ -85,10 +86,10 @@ class LostBatchesTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(older))) {
             put(storage, 4, 3);
-            assertThat(storage.telemetry.alarms().standing().get(LostBatches.ALARM)).contains(id(3), "archive restore");
+            assertThat(storage.telemetry.alarms().standing().get(Alarm.STORAGE_SET_BACK.label())).contains(id(3), "archive restore");
 
             put(storage, 5, 4);
-            assertThat(storage.telemetry.alarms().standing()).containsKey(LostBatches.ALARM);
+            assertThat(storage.telemetry.alarms().standing()).containsKey(Alarm.STORAGE_SET_BACK.label());
 
             put(storage, 2, 0);
             put(storage, 3, 0);

@@ -12,6 +12,7 @@ import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.LandingFile.Arrival;
 import io.openwit.storage.NeededTimes.Period;
 import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -64,7 +65,7 @@ class SetAsideTest {
         assertThat(process.alarms()).isEmpty();
         dieDuring(() -> process.converter.step());
         assertThat(process.converter.step()).isFalse();
-        assertThat(process.alarms().get(RiskyWork.ALARM)).contains("tenant=acme", "0000000001.land");
+        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("tenant=acme", "0000000001.land");
     }
 
     @Test
@@ -152,7 +153,7 @@ class SetAsideTest {
         clocks.advanceMillis(Duration.ofHours(1).toMillis());
         SteppedStore.drain(process.keeper);
 
-        assertThat(process.alarms().get(RiskyWork.ALARM)).contains("a merge in", "tenant=acme", "attempts");
+        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme", "attempts");
         assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(Compaction.ENOUGH);
         assertThat(process.bodies()).hasSize(Compaction.ENOUGH);
     }

@@ -11,6 +11,7 @@ import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -253,7 +254,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
             check(bodies, visible);
             count("right answer");
         } catch (IOException | QueryFailedException e) {
-            boolean isReported = hasDamage && hasDamageAlarm() || process.alarms().containsKey(RiskyWork.ALARM);
+            boolean isReported = hasDamage && hasDamageAlarm() || process.alarms().containsKey(Alarm.STORAGE_WORK_SET_ASIDE.label());
             if (left == null && !hasFailed && !isReported) {
                 throw new AssertionError("a query has failed without a reason; alarms: " + process.alarms(), e);
             }

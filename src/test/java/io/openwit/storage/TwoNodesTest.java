@@ -12,13 +12,14 @@ import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Redelivery;
 import io.openwit.handoff.TestBatches;
+import io.openwit.handoff.TestClocks;
 import io.openwit.handoff.UniqueRows;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.handoff.TestClocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -156,7 +157,7 @@ class TwoNodesTest {
             assertThat(storage.telemetry.alarms().standing()).isEmpty();
 
             put(storage, after(7, metadata("n2", 8, ROWS, 0)), ROWS, "c");
-            assertThat(storage.telemetry.alarms().standing()).containsKey(LostBatches.ALARM);
+            assertThat(storage.telemetry.alarms().standing()).containsKey(Alarm.STORAGE_SET_BACK.label());
         }
     }
 

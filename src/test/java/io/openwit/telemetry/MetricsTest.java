@@ -59,26 +59,26 @@ class MetricsTest {
 
     @Test
     void anAlarmStandsUntilItIsCleared() throws IOException {
-        telemetry.alarms().raise("postgres-unreachable", "cannot reach 127.0.0.1:1");
+        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, "cannot reach 127.0.0.1:1");
         assertThat(telemetry.alarms().standing()).containsEntry("postgres-unreachable", "cannot reach 127.0.0.1:1");
         assertThat(exposition()).contains("openwit_alarm{alarm=\"postgres-unreachable\"} 1");
 
-        telemetry.alarms().clear("postgres-unreachable");
+        telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
         assertThat(telemetry.alarms().standing()).isEmpty();
         assertThat(exposition()).contains("openwit_alarm{alarm=\"postgres-unreachable\"} 0");
     }
 
     @Test
     void anAlarmStandsAsLongAsItDoesForOneOfItsSubjects() throws IOException {
-        telemetry.alarms().raise("storage-unreachable", "a", "a is away");
-        telemetry.alarms().raise("storage-unreachable", "b", "b is away");
+        telemetry.alarms().raise(Alarm.STORAGE_UNREACHABLE, "a", "a is away");
+        telemetry.alarms().raise(Alarm.STORAGE_UNREACHABLE, "b", "b is away");
         assertThat(telemetry.alarms().standing()).containsEntry("storage-unreachable", "a is away; and b is away");
 
-        telemetry.alarms().clear("storage-unreachable", "a");
+        telemetry.alarms().clear(Alarm.STORAGE_UNREACHABLE, "a");
         assertThat(telemetry.alarms().standing()).containsEntry("storage-unreachable", "b is away");
         assertThat(exposition()).contains("openwit_alarm{alarm=\"storage-unreachable\"} 1");
 
-        telemetry.alarms().clear("storage-unreachable", "b");
+        telemetry.alarms().clear(Alarm.STORAGE_UNREACHABLE, "b");
         assertThat(telemetry.alarms().standing()).isEmpty();
         assertThat(exposition()).contains("openwit_alarm{alarm=\"storage-unreachable\"} 0");
     }

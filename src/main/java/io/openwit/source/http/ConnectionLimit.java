@@ -1,5 +1,6 @@
 package io.openwit.source.http;
 
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
 import java.time.Duration;
 import org.eclipse.jetty.server.Connector;
@@ -8,8 +9,6 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 /// Limits the number of open connections. Further clients wait in the kernel's queue and get no answer, so an alarm
 /// stands as long as the limit is reached. In that time idle connections are closed early, to make room.
 final class ConnectionLimit extends NetworkConnectionLimit {
-    static final String ALARM = "http-connections-full";
-
     /// How long a connection may be idle while the limit is reached.
     private static final Duration MAX_IDLE = Duration.ofSeconds(2);
 
@@ -24,7 +23,7 @@ final class ConnectionLimit extends NetworkConnectionLimit {
     @Override
     protected void limit() {
         super.limit();
-        alarms.raise(ALARM, "the OTLP/HTTP door has reached its limit of " + getMaxNetworkConnectionCount()
+        alarms.raise(Alarm.HTTP_CONNECTIONS_FULL, "the OTLP/HTTP door has reached its limit of " + getMaxNetworkConnectionCount()
                 + " connections: further clients wait without an answer; let a Collector gather what they send,"
                 + " or start another gateway");
     }
@@ -32,6 +31,6 @@ final class ConnectionLimit extends NetworkConnectionLimit {
     @Override
     protected void unlimit() {
         super.unlimit();
-        alarms.clear(ALARM);
+        alarms.clear(Alarm.HTTP_CONNECTIONS_FULL);
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.List;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 /// Checks whether Kafka can be read at all, and reports why not. Not thread-safe.
 final class Brokers {
     private static final Logger LOG = Logger.getLogger(Brokers.class.getName());
-    private static final String UNREACHABLE = "kafka-unreachable";
-    private static final String MISSING = "kafka-topic-missing";
 
     /// Time between two checks. If no record has come in between, the check asks the brokers why.
     private static final long LOOK_NANOS = 10_000_000_000L;
@@ -75,7 +74,7 @@ final class Brokers {
         }
         heard = false;
         failure = null;
-        telemetry.alarms().clear(UNREACHABLE);
+        telemetry.alarms().clear(Alarm.KAFKA_UNREACHABLE);
         if (now - nextSayNanos >= 0) {
             nextSayNanos = now + SAY_NANOS;
             sayWhatIsNotRead();
@@ -84,8 +83,9 @@ final class Brokers {
 
     private void sayWhatIsNotRead() {
         Map<String, String> standing = telemetry.alarms().standing();
-        for (String alarm : List.of(MISSING, Partitions.UNREADABLE, Placement.UNPLACED)) {
-            String detail = standing.get(alarm);
+        for (Alarm alarm :
+                List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE, Alarm.KAFKA_PARTITION_UNPLACED)) {
+            String detail = standing.get(alarm.label());
             if (detail != null) {
                 String shown = detail.substring(0, Math.min(MAX_DETAIL, detail.length()));
                 LOG.log(Level.WARNING, "a part of Kafka is not read: {0}", shown);
@@ -98,7 +98,7 @@ final class Brokers {
                 topics.stream().filter(rule -> there.stream().noneMatch(rule::matches)).toList();
         topics.stream()
                 .filter(rule -> !missing.contains(rule))
-                .forEach(rule -> telemetry.alarms().clear(MISSING, rule.toString()));
+                .forEach(rule -> telemetry.alarms().clear(Alarm.KAFKA_TOPIC_MISSING, rule.toString()));
         if (missing.isEmpty()) {
             return;
         }
@@ -111,7 +111,7 @@ final class Brokers {
                     missing.stream().map(rule -> whyMissing(rule, hidden)).collect(Collectors.joining("; ")));
         }
         missing.forEach(rule -> telemetry.alarms()
-                .raise(MISSING, rule.toString(), whyMissing(rule, hidden) + "; the other topics are read"));
+                .raise(Alarm.KAFKA_TOPIC_MISSING, rule.toString(), whyMissing(rule, hidden) + "; the other topics are read"));
     }
 
     /// Explains why no topic matches a rule. For a pattern both reasons are possible, because the brokers list only the
@@ -130,7 +130,7 @@ final class Brokers {
         nextLookNanos = now + LOOK_NANOS;
         failure = e.getMessage();
         telemetry.alarms()
-                .raise(UNREACHABLE, "Kafka cannot be read: " + e.getMessage() + "; the other doors stay open");
+                .raise(Alarm.KAFKA_UNREACHABLE, "Kafka cannot be read: " + e.getMessage() + "; the other doors stay open");
         if (now - nextSayNanos >= 0) {
             nextSayNanos = now + SAY_NANOS;
             LOG.log(Level.WARNING, "Kafka cannot be read: {0}", e.getMessage());

@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.Collection;
@@ -9,8 +10,6 @@ import java.util.Map;
 
 /// Commits the progress of each partition until the broker has confirmed it. Not thread-safe.
 final class Commits {
-    private static final String FAIL = "kafka-commits-fail";
-
     /// Limits one commit. Brokers write a commit as one batch, and accept no batch above 1 MB (`message.max.bytes`).
     private static final int MAX_CHARS = 512 << 10;
 
@@ -117,7 +116,7 @@ final class Commits {
 
     private void answered() {
         awaited = false;
-        telemetry.alarms().clear(FAIL);
+        telemetry.alarms().clear(Alarm.KAFKA_COMMITS_FAIL);
     }
 
     void failed(KafkaFailure why) {
@@ -128,7 +127,7 @@ final class Commits {
     /// Raises the alarm when nothing has been confirmed for too long.
     void look(long now) {
         if (awaited && now - toldNanos >= CONFIRM_LIMIT_NANOS) {
-            telemetry.alarms().raise(FAIL, "Kafka has confirmed no offset for a minute or longer: " + failure
+            telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL, "Kafka has confirmed no offset for a minute or longer: " + failure
                     + "; records are still read, but a restart reads them again");
         }
     }

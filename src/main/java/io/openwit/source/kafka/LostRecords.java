@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,7 +12,6 @@ import java.util.logging.Logger;
 /// metric. Not thread-safe.
 final class LostRecords {
     private static final Logger LOG = Logger.getLogger(LostRecords.class.getName());
-    private static final String ALARM = "kafka-records-lost";
 
     private final Telemetry telemetry;
 
@@ -34,6 +34,6 @@ final class LostRecords {
             partition, Long.toString(first), Long.toString(last), why
         });
         String detail = partition + ": offsets " + loss.first() + " to " + last + " are lost: " + why;
-        telemetry.alarms().raise(ALARM, partition.toString(), detail);
+        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, partition.toString(), detail);
     }
 }

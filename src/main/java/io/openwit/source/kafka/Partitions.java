@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// The client polls for a paused partition as well, or the group would take the partition away. Records that come
 /// during a pause are dropped and read again.
 final class Partitions {
-    static final String UNREADABLE = "kafka-partition-unreadable";
-    private static final String STOPPED = "kafka-partition-stopped";
     private static final Duration UNREADABLE_PAUSE = Duration.ofSeconds(1);
 
     /// If a partition has no new error for this long after it resumed, it can be read again. Longer than one fetch
@@ -49,7 +48,7 @@ final class Partitions {
         PartitionWork work = works.remove(partition);
         telemetry.metrics().kafkaPartitions.set(works.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
-        telemetry.alarms().clear(STOPPED, partition.toString());
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
         readable(partition);
         return work;
     }
@@ -115,7 +114,7 @@ final class Partitions {
         client.pause(partition);
         work.stop("on_error: stop: " + reason, clocks.wallNanos());
         readable(partition);
-        telemetry.alarms().raise(STOPPED, partition.toString(), partition + " offset " + offset + ": " + reason
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset + ": " + reason
                 + "; the partition is stopped, because on_error is stop: restart the node when the record can be read,"
                 + " or set on_error to dead_letter to skip the record");
     }
@@ -128,7 +127,7 @@ final class Partitions {
         pause(work, UNREADABLE_PAUSE, "it cannot be read: " + why);
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
-                .raise(UNREADABLE, partition.toString(), partition + " cannot be read at offset " + work.toRead()
+                .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(), partition + " cannot be read at offset " + work.toRead()
                         + ", and is tried again: " + why);
     }
 
@@ -148,7 +147,7 @@ final class Partitions {
 
     void readable(Partition partition) {
         if (!unreadable.isEmpty() && unreadable.remove(partition) != null) {
-            telemetry.alarms().clear(UNREADABLE, partition.toString());
+            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString());
         }
     }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.model.Clocks;
 import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 /// record is gone. Not thread-safe.
 final class Placement {
     private static final Logger LOG = Logger.getLogger(Placement.class.getName());
-    static final String UNPLACED = "kafka-partition-unplaced";
 
     /// Progress of a partition whose committed offset has to be looked up.
     private static final Progress NOT_KNOWN = new Progress(-1, "");
@@ -134,7 +134,7 @@ final class Placement {
     void remove(Partition partition) {
         unplaced.remove(partition);
         retries.remove(partition);
-        telemetry.alarms().clear(UNPLACED, partition.toString());
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString());
     }
 
     /// Assigned partitions that the node does not read yet.
@@ -227,7 +227,7 @@ final class Placement {
         int failures = before == null ? 1 : before.failures + 1;
         long pause = Math.max(PAUSE_NANOS, Math.min(failures, MAX_PAUSE_FACTOR) * nanos * (retries.size() + 1));
         retries.put(partition, new Retry(failures, clocks.monotonicNanos() + pause));
-        telemetry.alarms().raise(UNPLACED, partition.toString(), partition + " is not read yet: " + why.getMessage());
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(), partition + " is not read yet: " + why.getMessage());
     }
 
     /// Begins at the committed offset. Without one, or if its record is gone, `auto_offset_reset` decides, and lost

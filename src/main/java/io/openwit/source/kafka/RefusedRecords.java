@@ -4,6 +4,7 @@ import io.openwit.deadletter.InputLetter;
 import io.openwit.deadletter.InputLetters;
 import io.openwit.gateway.Gateway;
 import io.openwit.model.Clocks;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// A virtual thread does the writing. If the thread that polls Kafka waited for the disk, the group would take its
 /// partitions away.
 final class RefusedRecords {
-    private static final String NO_LETTERS = "kafka-dead-letters-full";
     private static final Duration NO_LETTERS_PAUSE = Duration.ofSeconds(10);
     private static final Duration WAIT_FOR_OTHERS = Duration.ofSeconds(1);
     private static final Duration WAIT_FOR_DISK = Duration.ofMillis(100);
@@ -175,7 +175,7 @@ final class RefusedRecords {
         partitions.pause(each.work, NO_LETTERS_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
             String what = partition + " offset " + each.offset + ": " + each.letter.reason();
-            telemetry.alarms().raise(NO_LETTERS, partition.toString(), trouble + ": " + what);
+            telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), trouble + ": " + what);
         }
     }
 
@@ -183,7 +183,7 @@ final class RefusedRecords {
         PartitionWork work = partitions.find(partition);
         boolean isOver = work == null || work.next() > offset;
         if (isOver) {
-            telemetry.alarms().clear(NO_LETTERS, partition.toString());
+            telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
         }
         return isOver;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.source.DoorFixture;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -67,7 +68,7 @@ class ConnectionLimitTest {
                 try (Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
                         Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
                         Socket _ = new Socket("127.0.0.1", connector.getLocalPort())) {
-                    await().until(() -> door.telemetry.alarms().standing().containsKey(ConnectionLimit.ALARM));
+                    await().until(() -> door.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
                 }
                 await().until(() -> door.telemetry.alarms().standing().isEmpty());
             } finally {

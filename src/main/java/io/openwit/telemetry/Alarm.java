@@ -1,0 +1,402 @@
+package io.openwit.telemetry;
+
+import java.util.Arrays;
+
+/// Every alarm that a node can raise, with its meaning and its remedy. `docs/reference/alarms.md` is generated from
+/// this list. The names are stable, because operators match them in their alerts.
+public enum Alarm {
+    ADMIN_TOKEN_FILE(
+            "admin-token-file",
+            "The file of `admin.token_file` has become empty or unreadable. The previous token stays valid.",
+            "Put a token into the file."),
+    ARCHIVE_CANNOT_READ(
+            "archive-cannot-read",
+            "A batch of the WAL cannot be opened, so it is archived with its duplicate rows.",
+            "Run `./openwit archive verify DIR`, and check the disk."),
+    ARCHIVE_COMPACTION_FAILING(
+            "archive-compaction-failing",
+            "The small archive files of past days cannot be merged. They are kept, and the node tries again.",
+            "Free room, or restore the damaged file that the alarm names."),
+    ARCHIVE_DAMAGED(
+            "archive-damaged",
+            "A stream or a catalogue of the archive is damaged or missing. Storage has its own copy of the rows.",
+            "`./openwit archive verify DIR` lists the damage. Replace a stream by its copy from a backup. For a"
+                    + " catalogue, restart the node, which rebuilds it."),
+    ARCHIVE_FAILING(
+            "archive-failing",
+            "The archive cannot write. Batches wait in the WAL, and `archive.on_lag` applies beyond"
+                    + " `archive.max_lag_bytes`.",
+            "Free room in `DATA_DIR/archive`, or correct its permissions."),
+    ARCHIVE_FULL(
+            "archive-full",
+            "The current day alone has reached `archive.retention.max_bytes`. The archive takes no more batches until"
+                    + " the next UTC day, and `archive.on_lag` applies.",
+            "Raise the key and restart the node."),
+    ARCHIVE_GAP(
+            "archive-gap",
+            "The archive has skipped a part of the WAL. Storage still gets these rows, but `archive restore` cannot"
+                    + " send them.",
+            "Find out why the archive fell behind. Then delete the files that describe the gaps; the alarm names the"
+                    + " last one, and ends within ten minutes."),
+    ARCHIVE_INDEX_BEHIND(
+            "archive-index-behind",
+            "The list of archive files in Postgres is not up to date. The archive itself is complete.",
+            "Repair Postgres. The node catches up by itself."),
+    ARCHIVE_RETENTION_FAILING(
+            "archive-retention-failing",
+            "An expired day of the archive cannot be deleted, so expired days fill the volume.",
+            "Correct the permissions of the file that the alarm names."),
+    AUDIT_FILE(
+            "audit-file",
+            "`DATA_DIR/audit.jsonl` cannot be written. Events wait, and those beyond 4,096 are dropped and counted.",
+            "Free room, or correct the permissions of the file."),
+    BATCH_REFUSED(
+            "batch-refused",
+            "Storage refuses the batch that the alarm names, so the batch stays in the WAL. Other batches are"
+                    + " delivered until the WAL is full.",
+            "Repair storage, make room for dead letters, or run `./openwit deadletter set-aside ID`."),
+    CERTIFICATE_ENDING(
+            "certificate-ending",
+            "A certificate expires within 14 days, or has expired. A short-lived certificate gets shorter notice.",
+            "Replace the certificate that the alarm names, which may be that of a CA in the chain. The node reads the"
+                    + " file without a restart."),
+    CERTIFICATE_FILE(
+            "certificate-file",
+            "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in force.",
+            "Correct the file that the alarm names."),
+    CERTIFICATE_USAGE(
+            "certificate-usage",
+            "This node shows a certificate as a client, but the certificate is not meant for clients. Nodes that ask"
+                    + " for a certificate refuse it.",
+            "Put a certificate with the usage `clientAuth` into the file that the alarm names."),
+    CLOCK_JUMPED(
+            "clock-jumped",
+            "The system clock has jumped by more than 5 minutes. Arrival times follow the monotonic clock instead.",
+            "Correct the clock. If it was wrong earlier and is right at present, run `touch"
+                    + " DATA_DIR/wal/clock-is-right`. Then move directories of future days out of `DATA_DIR/archive`,"
+                    + " because programs take the last day for the current one."),
+    CLOCK_SUSPECT(
+            "clock-suspect",
+            "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
+                    + " refused for its age while the alarm stands.",
+            "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock. Otherwise"
+                    + " act as for `clock-jumped`."),
+    CONFIG_FILE(
+            "config-file",
+            "The configuration file has changed and has a mistake. The previous rules for rows stay in force.",
+            "Correct the line that the alarm names, or restore the file if it is empty, cut off or missing."),
+    CONTROL_WITHOUT_POSTGRES(
+            "control-without-postgres",
+            "This control node cannot reach Postgres. Ingestion goes on, but no control node leads once the lease has"
+                    + " ended, so overloaded nodes keep getting work.",
+            "Start Postgres. Until then, drain each node at its own admin address."),
+    DEAD_LETTERS(
+            "dead-letters",
+            "Storage has refused batches, or an operator has set them aside. They are kept as dead letters, and"
+                    + " queries do not see their rows.",
+            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
+    DEAD_LETTERS_DAMAGED(
+            "dead-letters-damaged",
+            "The file of a dead letter is damaged, so the letter cannot be sent again.",
+            "Send a batch again with `./openwit archive restore`. Replace any other file by its copy from a backup."),
+    DEAD_LETTERS_FULL(
+            "dead-letters-full",
+            "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
+                    + " written. Further rejected rows are counted but not kept.",
+            "Run `./openwit deadletter redrive`, move the files away, or raise the key."),
+    DEAD_RECORDS(
+            "dead-records",
+            "Kafka records, or rows in them, were refused and are kept as dead letters.",
+            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
+    DEDUP_KEY_DAMAGED(
+            "dedup-key-damaged",
+            "The file with the key of the fingerprints was damaged and has been replaced. Repeats of rows from before"
+                    + " this start are stored again.",
+            "Restart the gateways, and check the disk."),
+    DEDUP_WINDOW_FULL(
+            "dedup-window-full",
+            "A dedup window evicts fingerprints before their time, so a late repeat may be stored again.",
+            "Raise `processing.dedup.max_entries` or `processing.dedup.max_requests`."
+                    + " `openwit_dedup_evicted_early_total` shows which window is full."),
+    EMBEDDED_POSTGRES(
+            "embedded-postgres",
+            "The embedded Postgres did not start. Rows are still accepted, but batches cannot be looked up.",
+            "Read `DATA_DIR/postgres/server.log`, repair the cause, and restart the node."),
+    FINGERPRINT_KEY_CHANGED(
+            "fingerprint-key-changed",
+            "An ingest node has another key for fingerprints than before, so it does not recognise the repeats that"
+                    + " this gateway sends.",
+            "Restart this gateway."),
+    FOLLOWER_POSITION_DAMAGED(
+            "follower-position-damaged",
+            "The position file of a follower of the WAL cannot be read. The follower starts again at the oldest"
+                    + " segment.",
+            "Check the disk. The rows need nothing: their batches are sent again with the same ids."),
+    GATEWAY_OF_ANOTHER_RELEASE(
+            "gateway-of-another-release",
+            "A gateway sends batches in a version that this ingest node does not know. The batches are refused.",
+            "Upgrade the older of the two nodes."),
+    GOSSIP_CLOSED(
+            "gossip-closed",
+            "The gossip port did not open. The node does its work, but belongs to no cluster.",
+            "Correct what the alarm names, and restart the node."),
+    GOSSIP_SECRET_FILE(
+            "gossip-secret-file",
+            "The file of `networking.gossip.secret_file` has changed and holds no valid secret. The previous secret"
+                    + " stays in force.",
+            "Put a secret into the file."),
+    HANDOFF_CANNOT_READ(
+            "handoff-cannot-read",
+            "The handoff cannot read the WAL or save its position, so batches do not reach storage.",
+            "Repair the disk of the WAL before the WAL is full."),
+    HTTP_CONNECTIONS_FULL(
+            "http-connections-full",
+            "The OTLP/HTTP port has reached its limit of connections. Further clients wait without an answer.",
+            "Put a Collector between the clients and the node, or start another gateway."),
+    INGEST_NODE_UNREACHABLE(
+            "ingest-node-unreachable:",
+            "HOST:PORT",
+            "This gateway cannot reach the ingest node in the name, or gets no answer from it. In a cluster, other"
+                    + " nodes take its share. With `gateway.ingest_nodes`, its share of the requests is refused.",
+            "Start that node, or find out why it does not answer."),
+    KAFKA_COMMITS_FAIL(
+            "kafka-commits-fail",
+            "Kafka has confirmed no offset for a minute. Records are still read, but a restart reads them again.",
+            "Repair the cause that the alarm names."),
+    KAFKA_DEAD_LETTERS_FULL(
+            "kafka-dead-letters-full",
+            "A refused Kafka record cannot be kept as a dead letter, so its partition waits.",
+            "Run `./openwit deadletter redrive`, move the files away, or raise `deadletter.max_bytes`."),
+    KAFKA_PARTITION_STOPPED(
+            "kafka-partition-stopped",
+            "A record cannot be read, and `on_error` of its topic is `stop`.",
+            "Restart the node when the record can be read, or set `on_error` to `dead_letter` to skip it."),
+    KAFKA_PARTITION_UNPLACED(
+            "kafka-partition-unplaced",
+            "The node cannot find out at which offset to start a partition. It tries again, and reads the other"
+                    + " partitions.",
+            "Check that the partition has a leader, and that the node may read the topic."),
+    KAFKA_PARTITION_UNREADABLE(
+            "kafka-partition-unreadable",
+            "A partition cannot be read at its current offset. The node tries again, and reads the other partitions.",
+            "Repair the cause that the alarm names: no leader, no permission, or a batch that is damaged or cannot be"
+                    + " decompressed."),
+    KAFKA_RECORDS_LOST(
+            "kafka-records-lost",
+            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets, and"
+                    + " stands until the node restarts.",
+            "Have the producers send the records again. Raise the retention of the topic if"
+                    + " `openwit_kafka_lag_records` was high."),
+    KAFKA_TOPIC_MISSING(
+            "kafka-topic-missing",
+            "No topic matches one of the patterns, or the node may not see it. The other topics are read.",
+            "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),
+    KAFKA_UNREACHABLE(
+            "kafka-unreachable",
+            "The brokers cannot be reached, refuse the node, or have no topic that matches. The OTLP ports stay open.",
+            "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
+                    + " own and restart this node."),
+    LOG_SET_BACK(
+            "log-set-back",
+            "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"
+                    + " copy.",
+            "Check whether storage has the later batches. They are lost otherwise."),
+    LOOP(
+            "loop-",
+            "THREAD",
+            "A step of the thread in the name has failed unexpectedly, which is a bug in OpenWit. The node tries the"
+                    + " step again.",
+            "Report the stack trace in the log."),
+    METRICS_TOKEN_FILE(
+            "metrics-token-file",
+            "The file of `observability.prometheus.token_file` has become empty or unreadable. The previous token"
+                    + " stays valid.",
+            "Put a token into the file."),
+    NO_FREE_INGEST_NODE(
+            "no-free-ingest-node",
+            "Every ingest node is full, draining, failing or lost, as the alarm says. Clients may be told to retry.",
+            "Repair an ingest node, or start another."),
+    NODE_BUSY(
+            "node-busy",
+            "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",
+            "If it happens often, start another ingest node."),
+    NODE_OVERLOADED(
+            "node-overloaded",
+            "An ingest node has reached the critical queue depth or the memory percentage of"
+                    + " `control_plane.monitoring.thresholds`. It gets no new work, unless half of the nodes are left"
+                    + " out already.",
+            "If it happens often, start another ingest node."),
+    NODE_REPLACED(
+            "node-replaced",
+            "Another process runs under the same `node.id`. This process accepts nothing more.",
+            "Stop this process, and send the rows that only it has with `./openwit wal replay DIR`."),
+    POSTGRES_INCOMPLETE(
+            "postgres-incomplete",
+            "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
+                    + " old copy. These batches cannot be looked up.",
+            "The rows need nothing: storage and the archive do not depend on Postgres."),
+    POSTGRES_REFUSES_NODE(
+            "postgres-refuses-node",
+            "Postgres knows a later start of this node, and refuses the writes of this process.",
+            "Act as for `node-replaced`."),
+    POSTGRES_UNREACHABLE(
+            "postgres-unreachable",
+            "Postgres cannot be reached. Rows are still accepted, and their batches are added to Postgres later.",
+            "Start Postgres, or repair the network."),
+    STALE_SENDER(
+            "stale-sender",
+            "Storage refuses this node's batches, because it knows a later start under the same `node.id`.",
+            "Two processes run as the same node. Stop one of them. If this one also has `node-replaced`, act as that"
+                    + " alarm says."),
+    STORAGE_BATCH_DAMAGED(
+            "storage-batch-damaged",
+            "A batch in a landing file of storage is damaged. Queries that need its rows fail.",
+            "Run the `archive restore` command that the alarm names, and check the disk."),
+    STORAGE_BATCH_QUARANTINED(
+            "storage-batch-quarantined",
+            "A batch cannot be converted to Parquet, and is kept in `DATA_DIR/storage/quarantine`. Queries answer"
+                    + " without its rows, with a warning.",
+            "To try again, move the files that the alarm names away, and send the rows with `./openwit archive"
+                    + " restore`."),
+    STORAGE_COMPACTION_FAILED(
+            "storage-compaction-failed",
+            "Parquet files cannot be merged, listed or deleted. Small files stay, and queries get slower.",
+            "Free room, or restore the damaged file that the alarm names."),
+    STORAGE_DISK_FAILED(
+            "storage-disk-failed",
+            "Storage could not force a landing file to the disk. The process ends with exit code 3.",
+            "Repair the disk, and start the node again."),
+    STORAGE_INDEX_DAMAGED(
+            "storage-index-damaged",
+            "The index of known batches in `DATA_DIR/storage/known` is damaged. Storage rebuilds it by itself.",
+            "Check the disk. The rows need nothing."),
+    STORAGE_LANDING_DAMAGED(
+            "storage-landing-damaged",
+            "A landing file of storage was found damaged at the start. If rows are missing, queries that need them"
+                    + " fail.",
+            "If the alarm names an `archive restore` command, run it. Check the disk."),
+    STORAGE_PARQUET_DAMAGED(
+            "storage-parquet-damaged",
+            "A Parquet file is damaged or unreadable. Queries that need its rows fail.",
+            "Run the `archive restore` command that the alarm names, and check the disk."),
+    STORAGE_PARQUET_FAILED(
+            "storage-parquet-failed",
+            "Storage cannot write Parquet files, and tries again. It accepts nothing more once a million rows wait.",
+            "Free room in `DATA_DIR/storage`."),
+    STORAGE_RETENTION_FAILED(
+            "storage-retention-failed",
+            "Storage drops no old days, because it cannot save the first day to keep.",
+            "Free room in `DATA_DIR/storage`, or correct its permissions."),
+    STORAGE_SET_BACK(
+            "storage-set-back",
+            "Storage lacks batches that it has acknowledged, because it was restored from an older copy or started"
+                    + " empty.",
+            "Send the days since then again with `./openwit archive restore`."),
+    STORAGE_SLOW(
+            "storage-slow",
+            "With `per_stream`, storage has not ended a stream for 5 minutes, although the connection is alive.",
+            "Restart storage if it hangs."),
+    STORAGE_STATE_DAMAGED(
+            "storage-state-damaged",
+            "A small file in which storage keeps its state is damaged. The alarm says whether rows are missing.",
+            "If the alarm names an `archive restore` command, run it. Check the disk."),
+    STORAGE_UNREACHABLE(
+            "storage-unreachable",
+            "The handoff cannot deliver batches to storage. The WAL keeps them up to `processing.wal.max_bytes`. If"
+                    + " several tenants send, the largest is refused when the WAL is about half full.",
+            "Start storage, or repair the network."),
+    STORAGE_WORK_SET_ASIDE(
+            "storage-work-set-aside",
+            "Processes have died during the conversion or merge that the alarm names. After two deaths the work gets"
+                    + " a last attempt; after three it is left out.",
+            "Give the node more memory, delete the file that the alarm names, and restart the node."),
+    STORAGE_WRITE_FAILED(
+            "storage-write-failed",
+            "Storage cannot write, and refuses batches until it can. They wait in the WAL.",
+            "Free room in `DATA_DIR/storage`, or correct its permissions."),
+    TOKENS_FILE(
+            "tokens-file",
+            "A tokens file has changed and has a mistake. The previous tokens and quotas stay valid.",
+            "Correct the line that the alarm names."),
+    WAL_DAMAGED(
+            "wal-damaged",
+            "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
+            "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit"
+                    + " archive restore` sends what the archive has. Then remove those files."),
+    WAL_END_MISSING(
+            "wal-end-missing",
+            "The WAL ends before a position that a follower had reached: its last segment is missing or was never"
+                    + " forced.",
+            "Run `./openwit wal verify DIR`. `./openwit archive restore` sends what the archive has."),
+    WAL_FULL(
+            "wal-full",
+            "The WAL has reached `processing.wal.max_bytes`, or its volume is full. Clients are told to retry;"
+                    + " nothing is lost.",
+            "Free room on the volume. If the WAL has reached its limit, find the `openwit_follower_lag_bytes` that"
+                    + " grows: usually storage is unreachable or slow. Tenants with the largest backlog are refused"
+                    + " earlier, and `openwit_rows_refused_total` names them."),
+    WAL_KEEPER_FAILING(
+            "wal-keeper-failing",
+            "Segments of the WAL cannot be prepared or recycled.",
+            "Repair the disk of the WAL before the WAL is full."),
+    WAL_POISONED(
+            "wal-poisoned",
+            "A write or a force of the WAL has failed. The node acknowledges nothing more, and ends with exit code 3.",
+            "Repair the disk, and start the node again."),
+    WAL_SEGMENT_MISSING(
+            "wal-segment-missing",
+            "Another program has deleted a segment of the WAL.",
+            "`./openwit wal verify DIR` shows which one. `./openwit archive restore` sends what the archive has.");
+
+    private final String label;
+    private final String placeholder;
+    private final String meaning;
+    private final String remedy;
+
+    Alarm(String label, String meaning, String remedy) {
+        this(label, "", meaning, remedy);
+    }
+
+    /// An alarm whose name ends with its subject.
+    ///
+    /// @param placeholder stands for the subject in documents
+    Alarm(String prefix, String placeholder, String meaning, String remedy) {
+        this.label = prefix;
+        this.placeholder = placeholder;
+        this.meaning = meaning;
+        this.remedy = remedy;
+    }
+
+    /// @throws IllegalArgumentException no alarm has this name
+    public static Alarm ofLabel(String label) {
+        return Arrays.stream(values())
+                .filter(alarm -> alarm.label().equals(label))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("no such alarm: " + label));
+    }
+
+    /// The name that operators see, with a placeholder if the subject is a part of it.
+    public String label() {
+        return label + placeholder;
+    }
+
+    /// The name that operators see while the alarm stands for this subject.
+    public String label(String subject) {
+        return placeholder.isEmpty() ? label : label + subject;
+    }
+
+    /// What has happened, and what follows from it.
+    public String meaning() {
+        return meaning;
+    }
+
+    /// What the operator should do.
+    public String remedy() {
+        return remedy;
+    }
+
+    @Override
+    public String toString() {
+        return label();
+    }
+}
