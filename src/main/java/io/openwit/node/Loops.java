@@ -105,6 +105,11 @@ public final class Loops {
         return true;
     }
 
+    /// Lets every loop that still runs end after its current step, without waiting for that.
+    public void endRemaining() {
+        loops.values().forEach(loop -> loop.stopping = true);
+    }
+
     /// The work of one thread.
     private static final class Loop implements Runnable {
         private final Stepper stepper;

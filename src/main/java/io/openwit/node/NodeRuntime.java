@@ -17,7 +17,6 @@ import io.openwit.telemetry.Telemetry;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -105,6 +104,7 @@ public final class NodeRuntime {
                 doors,
                 tls,
                 fatal);
+        stops.add("watchers of files", wiring.loops()::endRemaining);
         wiring.loops().start("certificates", tls.certificates());
         startAudit(wiring);
         start(wiring);

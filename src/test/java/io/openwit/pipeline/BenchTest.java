@@ -17,7 +17,7 @@ class BenchTest {
     void thePipelineIsMeasuredForAMomentAndThenAtThePaceOfItsStorage(@TempDir Path directory) throws Exception {
         Path data = directory.resolve("data");
 
-        Ended bench = Ended.openwit(
+        Ended bench = Ended.process(
                 directory, "bench", "pipeline", "--seconds", "1", "--sustain", "4s", "--rate", "max", "--dir",
                 data.toString(), "--set", "storage_node.parquet.flush_rows=2000");
 

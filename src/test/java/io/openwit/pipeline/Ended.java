@@ -3,17 +3,36 @@ package io.openwit.pipeline;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
 
-/// The result of an `openwit` command that ran as a separate process.
+/// The result of an `openwit` command.
 public record Ended(int code, String out, String errors) {
-    /// Runs a command until it ends. Its standard error is collected in a file below `directory`.
+    /// Runs a command inside the test's JVM until it ends. Its output is collected in files below `directory`.
     public static Ended openwit(Path directory, String... arguments) throws IOException, InterruptedException {
+        Path out = Files.createTempFile(directory, "openwit", ".out");
+        Path errors = Files.createTempFile(directory, "openwit", ".err");
+        try (Captured captured = new Captured(out, errors)) {
+            int code = captured.call(() -> execute(arguments));
+            return new Ended(code, Files.readString(out), Files.readString(errors));
+        }
+    }
+
+    private static int execute(String[] arguments) {
+        // The usual strategy sets up the log of the whole JVM anew, and nodes beside this command would lose lines.
+        CommandLine line = Main.commandLine().setExecutionStrategy(new CommandLine.RunLast());
+        return line.execute(arguments);
+    }
+
+    /// Runs a command as a process of its own, for a test of what a JVM does: it halts, measures itself, or starts
+    /// others from its class path.
+    public static Ended process(Path directory, String... arguments) throws IOException, InterruptedException {
         Path errors = Files.createTempFile(directory, "openwit", ".err");
         return of(NodeProcess.launch(List.of(arguments), errors), errors);
     }

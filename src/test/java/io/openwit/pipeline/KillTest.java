@@ -29,7 +29,7 @@ class KillTest {
     void everyAcknowledgedRowIsStoredOnceAfterThreeKills(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
         Random random = new Random(seed);
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withEmbeddedPostgres(directory.resolve("data"), "n1");
         NodeProcess node = NodeProcess.start(directory, "standalone", settings);
         Path report = directory.resolve("report.json");
         Process load = load(directory, node, report);

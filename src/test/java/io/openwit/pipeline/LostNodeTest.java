@@ -31,7 +31,7 @@ class LostNodeTest {
     @Test
     void copiesOfItsWalDeliverTheRestAndNothingIsStoredTwice() throws Exception {
         Path data = directory.resolve("data");
-        Map<String, String> settings = Shape.common(data, "n1");
+        Map<String, String> settings = Shape.withEmbeddedPostgres(data, "n1");
         try (NodeProcess storage =
                 NodeProcess.start(directory, "storage", Shape.common(directory.resolve("storage"), "s1"))) {
             String endpoint = "grpc://" + storage.door("flight");

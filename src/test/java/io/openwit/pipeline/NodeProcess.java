@@ -1,22 +1,14 @@
 package io.openwit.pipeline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -26,7 +18,7 @@ import java.util.stream.Stream;
 
 /// A real node in its own JVM. It is started with its command line, reports its addresses in the `ready` line, and is
 /// stopped with a signal. It can be restarted.
-public final class NodeProcess implements AutoCloseable, Killable {
+public final class NodeProcess extends RunningNode implements Killable {
     static final List<String> JVM_FLAGS = List.of(
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
@@ -59,32 +51,17 @@ public final class NodeProcess implements AutoCloseable, Killable {
         }
     }
 
-    /// The setting that determines each port in the `ready` line.
-    private static final Map<String, String> KEY_OF_DOOR = Map.of(
-            "grpc", "ingestion.grpc.port",
-            "http", "ingestion.http.port",
-            "bulk", "ingest_node.port",
-            "flight", "storage_node.flight.bind_addr",
-            "gossip", "networking.gossip.listen_addr",
-            "admin", "admin.port");
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-
     private final How how;
     private final String role;
     private final List<String> options;
-    private final Map<String, String> settings;
-    private final Path log;
-    private final Map<String, String> doors = new HashMap<>();
     private Process process;
 
     private NodeProcess(How how, String role, List<String> options, Map<String, String> settings, Path log)
             throws IOException {
+        super(settings, log);
         this.how = how;
         this.role = role;
         this.options = options;
-        this.settings = new LinkedHashMap<>(settings);
-        this.log = log;
         process = launch();
     }
 
@@ -119,14 +96,13 @@ public final class NodeProcess implements AutoCloseable, Killable {
     private Process launch() throws IOException {
         List<String> arguments = new ArrayList<>(List.of("run", "--role", role));
         arguments.addAll(options);
-        settings.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+        assignments().forEach(assignment -> arguments.addAll(List.of("--set", assignment)));
         return launch(how, arguments, log);
     }
 
     @Override
     public void startAgain() throws IOException {
-        doors.forEach((door, address) -> settings.put(
-                KEY_OF_DOOR.get(door), KEY_OF_DOOR.get(door).endsWith("_addr") ? address : Integer.toString(port(door))));
+        keepAddresses();
         process = launch();
         awaitReady();
     }
@@ -183,54 +159,6 @@ public final class NodeProcess implements AutoCloseable, Killable {
         } catch (InterruptedException e) {
             throw new IllegalStateException("interrupted", e);
         }
-    }
-
-    /// HOST:PORT of a server, as in the `ready` line.
-    String door(String name) {
-        String address = doors.get(name);
-        if (address == null) {
-            throw new IllegalStateException("the ready line names no " + name + ": " + doors);
-        }
-        return address;
-    }
-
-    public int port(String name) {
-        String address = door(name);
-        return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
-    }
-
-    public URI url(String name, String path) {
-        return URI.create("http://" + door(name) + path);
-    }
-
-    Map<String, String> doors() {
-        return Map.copyOf(doors);
-    }
-
-    /// The body of a GET request to the admin port, whatever the status.
-    public String admin(String path) throws IOException, InterruptedException {
-        return HTTP.send(HttpRequest.newBuilder(url("admin", path)).build(), HttpResponse.BodyHandlers.ofString())
-                .body();
-    }
-
-    /// A metric of the node: `name{label="value"}`, or a name without labels for the sum over all labels. Returns -1 if
-    /// there is no value yet.
-    public double metric(String name) throws IOException, InterruptedException {
-        List<String> found = admin("/metrics").lines()
-                .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
-                .toList();
-        return found.isEmpty()
-                ? -1
-                : found.stream().mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1))).sum();
-    }
-
-    /// Waits until this follower has processed the whole WAL.
-    public void awaitDone(String follower, Duration limit) {
-        // The node samples the lag once a second, so an earlier 0 may be older than the caller's last request.
-        await().atMost(limit)
-                .pollDelay(Duration.ofMillis(1_200))
-                .pollInterval(Duration.ofMillis(100))
-                .until(() -> metric("openwit_follower_lag_bytes{follower=\"" + follower + "\"}") == 0);
     }
 
     @Override
@@ -301,11 +229,11 @@ public final class NodeProcess implements AutoCloseable, Killable {
         return process.exitValue();
     }
 
-    public String errors() {
-        try {
-            return Files.readString(log);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    @Override
+    public void stop() throws InterruptedException {
+        int code = terminate();
+        if (code != 0) {
+            throw new IllegalStateException("ended with exit code " + code + ":\n" + errors());
         }
     }
 

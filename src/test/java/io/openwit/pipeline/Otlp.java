@@ -89,7 +89,7 @@ final class Otlp {
     }
 
     /// Posts a protobuf body to `/v1/{signal}` of a node. `headers` are name, value, name, value …
-    static HttpResponse<byte[]> post(NodeProcess node, String signal, byte[] body, String... headers)
+    static HttpResponse<byte[]> post(RunningNode node, String signal, byte[] body, String... headers)
             throws IOException, InterruptedException {
         return post(node.url("http", "/v1/" + signal), "application/x-protobuf", body, headers);
     }

@@ -3,13 +3,11 @@ package io.openwit.pipeline;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.openwit.metastore.EmbeddedPostgresServer;
-import io.openwit.metastore.EmbeddedPostgresServerTest;
+import io.openwit.metastore.PostgresTemplate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +25,7 @@ public final class PostgresProcess implements AutoCloseable, Killable {
     public PostgresProcess(Path directory) throws IOException {
         this.directory = directory;
         data = directory.resolve("data");
-        server = EmbeddedPostgresServer.start(directory, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        server = PostgresTemplate.start(directory);
     }
 
     /// The address in the form of `metastore.postgres.connection_string`.
@@ -49,13 +47,8 @@ public final class PostgresProcess implements AutoCloseable, Killable {
     public void startAgain() throws IOException, InterruptedException {
         Files.deleteIfExists(data.resolve("postmaster.pid"));
         // Postgres keeps the command line of its last start, with the port, and `pg_ctl restart` uses it again.
-        Path program = Path.of(Files.readString(data.resolve("postmaster.opts")).split(" ")[0]);
-        List<String> command = new ArrayList<>();
-        if ("root".equals(System.getProperty("user.name"))) {
-            command.addAll(List.of("unshare", "-U", "--")); // Postgres refuses to run as root
-        }
-        command.addAll(List.of(program.resolveSibling("pg_ctl").toString(), "restart", "--silent", "--wait",
-                "--pgdata=" + data, "--log=" + directory.resolve("server.log")));
+        List<String> command = PostgresTemplate.command("pg_ctl", "restart", "--silent", "--wait",
+                "--pgdata=" + data, "--log=" + directory.resolve("server.log"));
         run(command.toArray(String[]::new));
     }
 

@@ -79,7 +79,7 @@ final class QuickStart {
         Path made = archive.resolveSibling("made.aot");
         NodeProcess.How keeping = new NodeProcess.How(List.of(), List.of("-XX:AOTCacheOutput=" + made), jars);
         Path data = Files.createTempDirectory(DIRECTORY, "node");
-        try (NodeProcess node = NodeProcess.launch(keeping, DIRECTORY, "standalone", Shape.common(data, "n1"))) {
+        try (NodeProcess node = NodeProcess.launch(keeping, DIRECTORY, "standalone", Shape.withEmbeddedPostgres(data, "n1"))) {
             node.awaitReady();
             Otlp.post(node, "logs", Otlp.logs("shop", 0, 10));
             Otlp.post(node, "traces", Otlp.traces("shop", 0, 10));

@@ -1,5 +1,7 @@
 package io.openwit.pipeline;
 
+import io.openwit.metastore.PostgresTemplate;
+import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -66,8 +68,22 @@ public enum Shape {
         int to(int port) throws IOException;
     }
 
-    /// Settings for every node of a test: free ports and its own directory.
+    /// Settings for every node of a test: free ports, its own directory, and a database of [SharedPostgres] that belongs
+    /// to that directory.
     public static Map<String, String> common(Path dataDirectory, String nodeId) {
+        Map<String, String> settings = withoutPostgres(dataDirectory, nodeId);
+        settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(dataDirectory));
+        return settings;
+    }
+
+    /// As [#common], for a standalone node that runs its embedded Postgres. The node finds it initialised.
+    public static Map<String, String> withEmbeddedPostgres(Path dataDirectory, String nodeId) throws IOException {
+        PostgresTemplate.copyTo(dataDirectory.resolve("postgres"));
+        return withoutPostgres(dataDirectory, nodeId);
+    }
+
+    /// As [#common], for a role that needs no Postgres. A standalone node runs `initdb` and its embedded one.
+    public static Map<String, String> withoutPostgres(Path dataDirectory, String nodeId) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("node.id", nodeId);
         settings.put("node.data_dir", dataDirectory.toString());

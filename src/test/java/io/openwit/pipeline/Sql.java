@@ -32,7 +32,7 @@ record Sql(URI admin, String token, HttpClient http) {
                 HttpClient.newBuilder().sslContext(ClientTls.of(files).context()).build());
     }
 
-    static Sql of(NodeProcess node) {
+    static Sql of(RunningNode node) {
         return new Sql(node.url("admin", ""), "");
     }
 

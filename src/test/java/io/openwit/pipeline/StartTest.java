@@ -52,7 +52,7 @@ class StartTest {
     @Test
     void aPortInUseIsNamed() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
             settings.put("ingestion.http.port", Integer.toString(taken.getLocalPort()));
 
             Ended run = run(settings);
@@ -68,7 +68,7 @@ class StartTest {
     /// Otherwise a supervisor would consider the node dead and restart it again and again.
     @Test
     void aGatewayThatWaitsForItsNodesSaysSoWhenItIsAsked() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "g1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "g1");
         settings.put("gateway.ingest_nodes", "[127.0.0.1:1]");
         int port = BrokerProcess.freePort();
         settings.put("admin.port", Integer.toString(port));
@@ -85,7 +85,7 @@ class StartTest {
 
     @Test
     void aDataDirectoryInUseIsNamed() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         try (NodeProcess first = NodeProcess.start(directory, "standalone", settings)) {
             Ended second = run(settings);
 
@@ -97,14 +97,14 @@ class StartTest {
 
     @Test
     void aDataDirectoryOfAnotherNodeOrVersionIsNamedAndLeftAsItIs() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         try (NodeProcess first = NodeProcess.start(directory, "standalone", settings)) {
             assertThat(first.terminate()).isZero();
         }
         Path segment = directory.resolve("data/wal/000001.wal");
 
         for (int start = 1; start <= 2; start++) {
-            Ended other = run(Shape.common(directory.resolve("data"), "n2"));
+            Ended other = run(Shape.withoutPostgres(directory.resolve("data"), "n2"));
 
             assertThat(other.code()).isEqualTo(BAD_USAGE);
             assertThat(other.errorLines().getLast())
@@ -130,7 +130,7 @@ class StartTest {
     @Test
     void aNodeThatDoesNotForceSaysSoAtItsStartInItsMetricsAndWhenItIsAsked() throws Exception {
         for (boolean sync : new boolean[] {false, true}) {
-            Map<String, String> settings = Shape.common(directory.resolve("data-" + sync), "n1");
+            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data-" + sync), "n1");
             settings.put("processing.wal.sync_on_write", Boolean.toString(sync));
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 assertThat(node.admin("/health/ready")).contains("\"sync_on_write\" : " + sync);
@@ -143,7 +143,7 @@ class StartTest {
 
     @Test
     void probesOfGrpcLearnWithoutATokenThatTheNodeIsReady() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
             ManagedChannel channel = NettyChannelBuilder.forTarget(node.door("grpc")).usePlaintext().build();
             try {
@@ -159,7 +159,7 @@ class StartTest {
 
     @Test
     void anOpenDoorToTheWorldNeedsTokensOrAWrittenWord() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         settings.put("ingestion.grpc.bind", "0.0.0.0");
 
         Ended run = run(settings);
@@ -170,7 +170,7 @@ class StartTest {
 
     @Test
     void aMalformedOrRefusedPostgresIsNamedWithoutItsPassword() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         for (String text : List.of(
                 "postgresql//user:hunter2@nowhere",
                 "jdbc:postgresql://user:hunter2@nowhere/meta",
@@ -198,7 +198,7 @@ class StartTest {
 
     @Test
     void aKafkaDoorThatCannotBeOpenedIsNamed() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         settings.put("ingestion.sources.kafka.enabled", "true");
         settings.put("ingestion.kafka.brokers", "127.0.0.1:1");
         settings.put("ingestion.kafka.topics", "[{pattern: \"app_{tenant}\"}]");
@@ -223,7 +223,7 @@ class StartTest {
 
     @Test
     void otherRolesThanStandaloneNeedAConnectionString() throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:9401");
 
         List<String> arguments = new ArrayList<>(List.of("run", "--role", "ingest"));
@@ -285,6 +285,6 @@ class StartTest {
     }
 
     private Ended openwit(String... arguments) throws Exception {
-        return Ended.openwit(directory, arguments);
+        return Ended.process(directory, arguments);
     }
 }

@@ -1,0 +1,118 @@
+package io.openwit.pipeline;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// A real node as its clients and its operator see it: [NodeInJvm] for most tests, [NodeProcess] for those that are
+/// about a process.
+public abstract sealed class RunningNode implements AutoCloseable permits NodeInJvm, NodeProcess {
+    /// The setting that determines each port in the `ready` line.
+    private static final Map<String, String> KEY_OF_DOOR = Map.of(
+            "grpc", "ingestion.grpc.port",
+            "http", "ingestion.http.port",
+            "bulk", "ingest_node.port",
+            "flight", "storage_node.flight.bind_addr",
+            "gossip", "networking.gossip.listen_addr",
+            "admin", "admin.port");
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    final Map<String, String> settings;
+    final Path log;
+    final Map<String, String> doors = new HashMap<>();
+
+    RunningNode(Map<String, String> settings, Path log) {
+        this.settings = new LinkedHashMap<>(settings);
+        this.log = log;
+    }
+
+    /// Stops the node in order, as SIGTERM does, and returns when it has ended.
+    public abstract void stop() throws InterruptedException;
+
+    /// Starts the node after its end with the same addresses, and returns when it is ready.
+    public abstract void startAgain() throws IOException;
+
+    @Override
+    public abstract void close();
+
+    /// The settings as `KEY=VALUE`.
+    List<String> assignments() {
+        return settings.entrySet().stream().map(setting -> setting.getKey() + "=" + setting.getValue()).toList();
+    }
+
+    /// Makes the next start use the ports of the last one.
+    void keepAddresses() {
+        doors.forEach((door, address) -> settings.put(
+                KEY_OF_DOOR.get(door), KEY_OF_DOOR.get(door).endsWith("_addr") ? address : Integer.toString(port(door))));
+    }
+
+    /// HOST:PORT of a server, as in the `ready` line.
+    String door(String name) {
+        String address = doors.get(name);
+        if (address == null) {
+            throw new IllegalStateException("the ready line names no " + name + ": " + doors);
+        }
+        return address;
+    }
+
+    public int port(String name) {
+        String address = door(name);
+        return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+    }
+
+    public URI url(String name, String path) {
+        return URI.create("http://" + door(name) + path);
+    }
+
+    Map<String, String> doors() {
+        return Map.copyOf(doors);
+    }
+
+    /// The body of a GET request to the admin port, whatever the status.
+    public String admin(String path) throws IOException, InterruptedException {
+        return HTTP.send(HttpRequest.newBuilder(url("admin", path)).build(), HttpResponse.BodyHandlers.ofString())
+                .body();
+    }
+
+    /// A metric of the node: `name{label="value"}`, or a name without labels for the sum over all labels. Returns -1 if
+    /// there is no value yet.
+    public double metric(String name) throws IOException, InterruptedException {
+        List<String> found = admin("/metrics").lines()
+                .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+                .toList();
+        return found.isEmpty()
+                ? -1
+                : found.stream().mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1))).sum();
+    }
+
+    /// Waits until this follower has processed the whole WAL.
+    public void awaitDone(String follower, Duration limit) {
+        // The node samples the lag once a second, so an earlier 0 may be older than the caller's last request.
+        await().atMost(limit)
+                .pollDelay(Duration.ofMillis(1_200))
+                .pollInterval(Duration.ofMillis(100))
+                .until(() -> metric("openwit_follower_lag_bytes{follower=\"" + follower + "\"}") == 0);
+    }
+
+    /// What the node has logged in all its starts.
+    public String errors() {
+        try {
+            return Files.readString(log);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
