@@ -26,10 +26,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks that documents mention only existing names, and that the source tree is tidy.
+/// Checks that documents mention only existing names and pages, and that the source tree is tidy.
 class TidyTest {
     private static final Path ROOT = Path.of("").toAbsolutePath();
     private static final Path MAIN = ROOT.resolve("src/main/java");
+    private static final Path DOCS = ROOT.resolve("docs");
 
     /// Text in backticks in the documents, such as `Batcher`, `processing.wal.sync_on_write` or
     /// `openwit_rows_received_total`.
@@ -43,13 +44,22 @@ class TidyTest {
 
     private static final Pattern TEST_METHOD = Pattern.compile("([A-Z]\\w*Test)\\.([a-z]\\w*)");
 
-    /// A row of the table in `docs/bad-input.md`, with its number.
-    private static final Pattern BAD_INPUT = Pattern.compile("(?m)^\\| (\\d+) \\|.*$");
+    private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w*Test\\b");
 
+    /// A row of a table in `docs/bad-input.md`: the number of a case, and its input.
+    private static final Pattern BAD_INPUT = Pattern.compile("(?m)^\\| (A?\\d+) \\| ([^|]+) \\|");
+
+    /// A section of `docs/internals/bad-input-tests.md`: the number of a case, its input, and the list of its tests.
+    private static final Pattern BAD_INPUT_TESTS = Pattern.compile("(?m)^### (A?\\d+)\\. (.+)\\n+((?:- .+\\n)*)");
+
+    /// The cases that hold for all doors. Those of Arrow rows follow them.
     private static final int BAD_INPUTS = 49;
 
-    /// A row of the table in `docs/durability.md`: a guarantee and its tests.
-    private static final Pattern PROMISE = Pattern.compile("(?m)^\\| (?!sentence \\|)([^|]+) \\|(.*)\\|$");
+    /// A row of a table in `docs/internals/durability-tests.md`: a guarantee and its tests.
+    private static final Pattern PROMISE = Pattern.compile("(?m)^\\| (?!promise \\|)([^|]+) \\|(.*)\\|$");
+
+    /// A longer line is a table cell that should be a section.
+    private static final int MAX_LINE_CHARS = 700;
 
     private static final Pattern WORD = Pattern.compile("\\w+");
 
@@ -101,19 +111,14 @@ class TidyTest {
 
     @Test
     void everyBadInputHasATest() {
-        List<Integer> lines = new ArrayList<>();
-        List<String> untested = new ArrayList<>();
-        for (MatchResult line : BAD_INPUT.matcher(read(ROOT.resolve("docs/bad-input.md"))).results().toList()) {
-            lines.add(Integer.valueOf(line.group(1)));
-            boolean tested = CODE_MARK.matcher(line.group()).results().anyMatch(
-                    mark -> TEST_METHOD.matcher(mark.group(1)).matches());
-            if (!tested) {
-                untested.add(line.group());
-            }
-        }
+        List<MatchResult> cases = BAD_INPUT.matcher(read(ROOT.resolve("docs/bad-input.md"))).results().toList();
+        List<MatchResult> tested = badInputTests();
 
-        assertThat(lines).isEqualTo(IntStream.rangeClosed(1, BAD_INPUTS).boxed().toList());
-        assertThat(untested).isEmpty();
+        assertThat(cases.stream().limit(BAD_INPUTS).map(row -> Integer.valueOf(row.group(1))))
+                .isEqualTo(IntStream.rangeClosed(1, BAD_INPUTS).boxed().toList());
+        assertThat(tested.stream().map(section -> section.group(1) + " " + section.group(2)))
+                .containsExactlyElementsOf(cases.stream().map(row -> row.group(1) + " " + row.group(2)).toList());
+        assertThat(tested).allSatisfy(section -> assertNamesTests(section.group(2), section.group(3)));
     }
 
     /// A door is tested if the line has a case in [EachDoorTest], or names a test of that door's class or one that tries
@@ -122,7 +127,7 @@ class TidyTest {
     void everyBadInputIsTestedAtEachDoorThatItCanReach() throws IOException {
         Map<Integer, Boolean> sharedCases = EachDoorTest.lines();
         List<String> untested = new ArrayList<>();
-        for (MatchResult line : BAD_INPUT.matcher(read(ROOT.resolve("docs/bad-input.md"))).results().toList()) {
+        for (MatchResult line : badInputTests().subList(0, BAD_INPUTS)) {
             int number = Integer.parseInt(line.group(1));
             for (Door door : Door.values()) {
                 boolean isShared = sharedCases.containsKey(number)
@@ -164,16 +169,49 @@ class TidyTest {
 
     @Test
     void everySentenceOnDurabilityHasATest() {
-        String page = read(ROOT.resolve("docs/durability.md"));
-        List<MatchResult> promises = PROMISE.matcher(page.substring(page.indexOf("\n## Which test shows it\n")))
-                .results()
-                .toList();
+        List<MatchResult> promises =
+                PROMISE.matcher(read(ROOT.resolve("docs/internals/durability-tests.md"))).results().toList();
 
-        assertThat(promises).isNotEmpty();
-        assertThat(promises).allSatisfy(promise -> assertThat(CODE_MARK.matcher(promise.group(2)).results())
-                .as(promise.group(1))
-                .isNotEmpty()
-                .allMatch(mark -> TEST_METHOD.matcher(mark.group(1)).matches()));
+        assertThat(promises).isNotEmpty().allSatisfy(promise -> assertNamesTests(promise.group(1), promise.group(2)));
+    }
+
+    /// `performance.md` may name the tests that guard its figures.
+    @Test
+    void pagesForUsersNameNoTest() {
+        List<String> named = new ArrayList<>();
+        for (Path page : documents()) {
+            if (page.startsWith(DOCS) && !page.startsWith(DOCS.resolve("internals")) && !page.endsWith("performance.md")) {
+                TEST_CLASS.matcher(read(page)).results().forEach(test -> named.add(ROOT.relativize(page) + ": " + test.group()));
+            }
+        }
+
+        assertThat(named).isEmpty();
+    }
+
+    @Test
+    void linksInMarkdownFilesResolve() {
+        List<String> broken = new ArrayList<>();
+        for (Path page : markdownFiles()) {
+            for (String link : Markdown.relativeLinks(read(page))) {
+                if (!resolves(page, link)) {
+                    broken.add(ROOT.relativize(page) + ": " + link);
+                }
+            }
+        }
+
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void noLineOfADocumentIsTooLongToRead() {
+        List<String> tooLong = new ArrayList<>();
+        for (Path page : documents()) {
+            read(page).lines()
+                    .filter(line -> line.length() > MAX_LINE_CHARS)
+                    .forEach(line -> tooLong.add(ROOT.relativize(page) + ": " + line));
+        }
+
+        assertThat(tooLong).isEmpty();
     }
 
     @Test
@@ -237,12 +275,13 @@ class TidyTest {
         assertThat(unknown).isEmpty();
     }
 
+    /// A mention in a comment, or the import that such a mention needs, is not a use.
     @Test
     void everySourceFileIsUsed() {
         Map<String, Set<Path>> users = new HashMap<>();
-        Stream.of(sources, javaResources(), List.of(ROOT.resolve("pom.xml"), ROOT.resolve("openwit")))
+        Stream.of(sources, files(ROOT.resolve("src/main/resources")), List.of(ROOT.resolve("pom.xml"), ROOT.resolve("openwit")))
                 .flatMap(List::stream)
-                .forEach(path -> WORD.matcher(read(path)).results().forEach(word -> users.computeIfAbsent(
+                .forEach(path -> WORD.matcher(SourceText.code(path, read(path))).results().forEach(word -> users.computeIfAbsent(
                                 word.group(), name -> new HashSet<>())
                         .add(path)));
 
@@ -255,6 +294,40 @@ class TidyTest {
         }
 
         assertThat(unused).isEmpty();
+    }
+
+    @Test
+    void aMentionInACommentIsNotCode() {
+        String java = """
+                import a.b.OnlyLinked;
+                import a.b.Outer.Inner;
+                /// See [OnlyLinked].
+                char quote = '"'; // Hidden
+                String url = "http://host/*" + Used.PATH; /* Hidden
+                   Hidden */ Last last;
+                """;
+
+        assertThat(SourceText.code(Path.of("A.java"), java))
+                .contains("Outer", "Used", "Last")
+                .doesNotContain("OnlyLinked", "Hidden");
+        assertThat(SourceText.code(Path.of("pom.xml"), "<!-- Hidden\n --><a>Used</a>")).isEqualTo(" <a>Used</a>");
+        assertThat(SourceText.code(Path.of("openwit"), "  # Hidden\njava Used")).isEqualTo(" \njava Used");
+    }
+
+    @Test
+    void linksAndAnchorsAreReadAsGitHubReadsThem() {
+        String page = """
+                # The `wal` tool, again
+                [a](a.md#x) ![b](b.svg "title") [c](https://example.org) `m[k](no)` [`d`](#d)
+                ```sh
+                # no heading [no](link)
+                ```
+                ## The wal tool again
+                [e]: e.md
+                """;
+
+        assertThat(Markdown.relativeLinks(page)).containsExactly("a.md#x", "b.svg", "#d", "e.md");
+        assertThat(Markdown.anchors(page)).containsExactlyInAnyOrder("the-wal-tool-again", "the-wal-tool-again-1");
     }
 
     @Test
@@ -278,6 +351,28 @@ class TidyTest {
         }
     }
 
+    private static List<MatchResult> badInputTests() {
+        return BAD_INPUT_TESTS.matcher(read(DOCS.resolve("internals/bad-input-tests.md"))).results().toList();
+    }
+
+    private static void assertNamesTests(String subject, String tests) {
+        assertThat(CODE_MARK.matcher(tests).results())
+                .as(subject)
+                .isNotEmpty()
+                .allMatch(mark -> TEST_METHOD.matcher(mark.group(1)).matches());
+    }
+
+    /// Whether the target of a link on the page exists, and has the heading that the link names.
+    private static boolean resolves(Path page, String link) {
+        int hash = link.indexOf('#');
+        String file = hash < 0 ? link : link.substring(0, hash);
+        Path target = file.isEmpty() ? page : page.resolveSibling(file);
+        if (hash < 0) {
+            return Files.exists(target);
+        }
+        return Files.isRegularFile(target) && Markdown.anchors(read(target)).contains(link.substring(hash + 1));
+    }
+
     private static Set<String> metricNames() {
         return new io.openwit.telemetry.Metrics()
                 .registry.scrape().stream()
@@ -286,14 +381,23 @@ class TidyTest {
                         .collect(Collectors.toSet());
     }
 
+    /// The pages whose names are checked.
     private static List<Path> documents() {
         List<Path> documents = new ArrayList<>(List.of(ROOT.resolve("README.md"), ROOT.resolve("ARCHITECTURE.md")));
-        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
-            docs.filter(path -> path.toString().endsWith(".md")).sorted().forEach(documents::add);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        files(DOCS).stream().filter(TidyTest::isMarkdown).forEach(documents::add);
         return documents;
+    }
+
+    /// All pages of the repository: those at its top, and those below `docs`, `examples` and `src`.
+    private static List<Path> markdownFiles() {
+        return Stream.of(files(ROOT, 1), files(DOCS), files(ROOT.resolve("examples")), files(ROOT.resolve("src")))
+                .flatMap(List::stream)
+                .filter(TidyTest::isMarkdown)
+                .toList();
+    }
+
+    private static boolean isMarkdown(Path file) {
+        return file.toString().endsWith(".md");
     }
 
     private static List<String> codeMarks(Path document) {
@@ -309,15 +413,15 @@ class TidyTest {
     }
 
     private static List<Path> javaFiles(Path root) {
-        try (Stream<Path> files = Files.walk(root)) {
-            return files.filter(path -> path.toString().endsWith(".java")).sorted().toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return files(root).stream().filter(path -> path.toString().endsWith(".java")).toList();
     }
 
-    private static List<Path> javaResources() {
-        try (Stream<Path> files = Files.walk(ROOT.resolve("src/main/resources"))) {
+    private static List<Path> files(Path root) {
+        return files(root, Integer.MAX_VALUE);
+    }
+
+    private static List<Path> files(Path root, int depth) {
+        try (Stream<Path> files = Files.walk(root, depth)) {
             return files.filter(Files::isRegularFile).sorted().toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
