@@ -19,7 +19,7 @@
     <skipTests>${maven.test.skip}</skipTests>
     <!-- Fail without a JDK 25, instead of using the `java` on the PATH: Maven itself may run on an older one. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
-    <!-- The JVM flags of every process. io.openwit.node.JvmFlags checks them at start. -->
+    <!-- The JVM flags of every process. io.openwit.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
     <!-- How many inputs each fuzz target and each property of jqwik gets in a build. -->

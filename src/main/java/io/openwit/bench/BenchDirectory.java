@@ -1,6 +1,6 @@
 package io.openwit.bench;
 
-import io.openwit.node.CommandException;
+import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

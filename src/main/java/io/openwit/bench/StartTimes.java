@@ -6,7 +6,7 @@ import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.node.CommandException;
+import io.openwit.process.CommandException;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
 import java.nio.file.Files;

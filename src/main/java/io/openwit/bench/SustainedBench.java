@@ -5,7 +5,7 @@ import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.node.NodeRuntime;
-import io.openwit.node.SystemClocks;
+import io.openwit.process.SystemClocks;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;

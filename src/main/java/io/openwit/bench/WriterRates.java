@@ -5,7 +5,7 @@ import io.openwit.load.Latency;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
-import io.openwit.node.CommandException;
+import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
-import io.openwit.node.AdminClient;
-import io.openwit.node.CommandException;
+import io.openwit.admin.client.AdminClient;
+import io.openwit.process.CommandException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

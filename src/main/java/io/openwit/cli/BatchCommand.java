@@ -1,9 +1,9 @@
 package io.openwit.cli;
 
+import io.openwit.admin.client.AdminClient;
 import io.openwit.model.BatchId;
-import io.openwit.node.AdminClient;
-import io.openwit.node.CommandException;
-import io.openwit.node.ExitCode;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,10 @@ package io.openwit.cli;
 
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
-import io.openwit.node.ConfigRules;
-import io.openwit.node.ExitCode;
+import io.openwit.config.rules.ConfigRules;
+import io.openwit.process.ExitCode;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -40,7 +41,7 @@ final class ConfigCommand extends CommandGroup {
             var err = spec.commandLine().getErr();
             try {
                 Config config = ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), System::getenv);
-                ConfigRules.warnings(config).forEach(err::println);
+                ConfigRules.warnings(config, Instant.now()).forEach(err::println);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
                         .count();

@@ -2,13 +2,13 @@ package io.openwit.cli;
 
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
+import io.openwit.config.rules.ConfigRules;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.demo.Demo;
-import io.openwit.node.CommandException;
-import io.openwit.node.ConfigRules;
-import io.openwit.node.ExitCode;
-import io.openwit.node.JvmFlags;
 import io.openwit.node.NodeRuntime;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
+import io.openwit.process.JvmFlags;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

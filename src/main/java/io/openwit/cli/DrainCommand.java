@@ -1,8 +1,8 @@
 package io.openwit.cli;
 
-import io.openwit.node.AdminClient;
-import io.openwit.node.CommandException;
-import io.openwit.node.ExitCode;
+import io.openwit.admin.client.AdminClient;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
 import java.io.PrintWriter;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -5,7 +5,7 @@ import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.handoff.HandoffConfig.Compression;
-import io.openwit.node.CommandException;
+import io.openwit.process.CommandException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -3,9 +3,9 @@ package io.openwit.cli;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.config.ConfigException;
-import io.openwit.node.CommandException;
-import io.openwit.node.ExitCode;
-import io.openwit.node.ProcessLog;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
+import io.openwit.process.ProcessLog;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete.GenerateCompletion;
@@ -60,7 +60,7 @@ public final class Main implements Runnable {
 
     public static void main(String[] arguments) {
         // Set before any code asks for a logger.
-        System.setProperty("java.util.logging.manager", "io.openwit.node.ProcessLog$Manager");
+        System.setProperty("java.util.logging.manager", "io.openwit.process.ProcessLog$Manager");
         System.exit(commandLine().execute(arguments));
     }
 

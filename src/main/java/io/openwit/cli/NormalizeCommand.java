@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
+import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.GatewayLimits;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
 import io.openwit.gateway.Encoding;
@@ -13,11 +15,8 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.node.CommandException;
-import io.openwit.node.ConfigRules;
-import io.openwit.node.ExitCode;
-import io.openwit.node.GatewayPart;
-import io.openwit.node.Normalizer;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -77,7 +76,7 @@ final class NormalizeCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
-        int maxBytes = Math.toIntExact(GatewayPart.largestRequest(config));
+        int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
         byte[] request = System.in.readNBytes(maxBytes + 1);
         if (request.length > maxBytes) {
             throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");

@@ -3,17 +3,18 @@ package io.openwit.cli;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
-import io.openwit.node.CommandException;
-import io.openwit.node.ConfigRules;
-import io.openwit.node.ExitCode;
-import io.openwit.node.JvmFlags;
-import io.openwit.node.MemoryPlan;
+import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.node.NodeRuntime;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
+import io.openwit.process.JvmFlags;
 import io.openwit.wal.ForeignWalException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -72,7 +73,7 @@ public final class RunCommand implements Callable<Integer> {
             spec.commandLine().getOut().println(MemoryPlan.heapFlag(config));
             return ExitCode.DONE;
         }
-        ConfigRules.warnings(config).forEach(LOG::warning);
+        ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
         Duration stopLimit =
                 Duration.ofMillis(config.get(ConfigKeys.SHUTDOWN_MS)).multipliedBy(STOP_STAGES).plusMinutes(1);
         try (StopSignal signal = StopSignal.listen(stopLimit)) {

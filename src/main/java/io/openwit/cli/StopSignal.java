@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.node.ExitCode;
+import io.openwit.process.ExitCode;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.node.CommandException;
+import io.openwit.process.CommandException;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFiles;

@@ -1,5 +1,7 @@
 package io.openwit.demo;
 
+import io.openwit.admin.client.AdminClient;
+import io.openwit.admin.client.JsonObject;
 import io.openwit.load.LoadCounts;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadOptions.Protocol;
@@ -8,11 +10,9 @@ import io.openwit.load.LoadReport.SignalReport;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.node.AdminClient;
-import io.openwit.node.CommandException;
-import io.openwit.node.JsonObject;
 import io.openwit.node.NodeRuntime;
-import io.openwit.node.SystemClocks;
+import io.openwit.process.CommandException;
+import io.openwit.process.SystemClocks;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

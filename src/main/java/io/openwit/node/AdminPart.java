@@ -7,6 +7,7 @@ import io.openwit.admin.NodeStatus;
 import io.openwit.config.ConfigKeys;
 import io.openwit.gateway.Tokens;
 import io.openwit.model.MemberState;
+import io.openwit.process.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

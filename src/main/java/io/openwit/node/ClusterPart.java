@@ -2,10 +2,12 @@ package io.openwit.node;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.control.ControlStore;
 import io.openwit.model.ClusterView;
 import io.openwit.model.MemberState;
 import io.openwit.model.RoutingPlan;
+import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -80,7 +82,7 @@ final class ClusterPart {
     /// @param database empty if this process uses none
     void follow(Optional<MetadataPart> database) {
         postgres = database;
-        store = gossip != null && ControlPart.sharesPostgres(wiring.config())
+        store = gossip != null && GossipRules.sharesPostgres(wiring.config())
                 ? database.map(MetadataPart::control)
                 : Optional.empty();
         drain.follow(store, view);
@@ -159,7 +161,7 @@ final class ClusterPart {
     /// @return whether it takes part; then [#stopControl] has to be called
     boolean startControl() throws CommandException, InterruptedException {
         GossipPart joined = gossip;
-        if (joined == null || store.isEmpty() || !ControlPart.isInside(wiring.config())) {
+        if (joined == null || store.isEmpty() || !GossipRules.canLead(wiring.config())) {
             return false;
         }
         if (!wiring.role().hasIngest()) {

@@ -1,8 +1,6 @@
 package io.openwit.node;
 
-import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
-import io.openwit.config.Role;
 import io.openwit.control.ControlPlane;
 import io.openwit.control.ControlStore;
 import io.openwit.control.Thresholds;
@@ -16,21 +14,6 @@ final class ControlPart {
     private final Wiring wiring;
     private final GossipPart gossip;
     private final ControlPlane plane;
-
-    /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a
-    /// cluster that shares a Postgres.
-    static boolean isInside(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
-        return role == Role.CONTROL || role == Role.STANDALONE && sharesPostgres(config);
-    }
-
-    /// Whether the node belongs to a cluster, and has a Postgres that other nodes have as well.
-    static boolean sharesPostgres(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
-        return (role.hasIngest() || role == Role.CONTROL)
-                && GossipRules.listen(config).isPresent()
-                && config.get(ConfigKeys.POSTGRES).isPresent();
-    }
 
     /// @param epoch of this start of the node
     static ControlPart start(Wiring wiring, ControlStore store, GossipPart gossip, long epoch) {

@@ -3,13 +3,16 @@ package io.openwit.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.TlsRules;
+import io.openwit.config.rules.TokenRules;
+import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.Quota;
 import io.openwit.gateway.TokenFile;
 import io.openwit.gateway.Tokens;
 import io.openwit.model.TenantId;
+import io.openwit.process.CommandException;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Alarm;
@@ -18,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -42,31 +44,6 @@ final class Credentials {
         this.wiring = wiring;
     }
 
-    /// All mistakes in the tokens files that this node reads, one line each.
-    static List<String> mistakes(Config config) {
-        List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(ConfigKeys.INGEST_TOKENS));
-        if (config.get(ConfigKeys.AUTHENTICATION) || hasQuotas(config)) {
-            keys.add(ConfigKeys.TOKENS_FILE);
-        }
-        if (FlightEndpoints.isStorageInside(config)) {
-            keys.add(ConfigKeys.STORAGE_TOKENS);
-        }
-        List<String> mistakes = new ArrayList<>();
-        for (ConfigKey<Optional<Path>> key : keys) {
-            config.get(key).ifPresent(file -> TokenFile.mistakes(file, new TokensFileParser())
-                    .forEach(mistake -> mistakes.add(config.where(key) + key.name() + ": " + mistake)));
-        }
-        return mistakes;
-    }
-
-    /// Whether the tokens file of clients is read for its quotas. Without authentication it may be missing.
-    static boolean hasQuotas(Config config) {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway()
-                && config.get(ConfigKeys.TOKENS_FILE)
-                        .filter(file -> config.get(ConfigKeys.AUTHENTICATION) || Files.exists(file))
-                        .isPresent();
-    }
-
     /// The tokens of clients; empty if authentication is off, or if this role has no clients.
     ///
     /// @throws CommandException the tokens file has a mistake
@@ -81,7 +58,7 @@ final class Credentials {
     ///
     /// @throws CommandException the tokens file has a mistake
     Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
-        return hasQuotas(wiring.config())
+        return TokenRules.hasQuotas(wiring.config())
                 ? watch(ConfigKeys.TOKENS_FILE, wiring.get(ConfigKeys.TOKENS_FILE).orElseThrow())::quotas
                 : Map::of;
     }

@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.config.ConfigKey;
 import io.openwit.config.HostPort;
+import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.LinkedHashMap;

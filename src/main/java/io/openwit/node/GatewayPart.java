@@ -2,13 +2,15 @@ package io.openwit.node;
 
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
-import io.openwit.config.ConfigKeys.OnExcess;
-import io.openwit.config.Role;
+import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.ReloadedRules;
+import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.Quota;
 import io.openwit.gateway.Rejects;
 import io.openwit.gateway.Routes;
+import io.openwit.gateway.RuleBook;
+import io.openwit.gateway.TenantRules;
 import io.openwit.gateway.Tokens;
 import io.openwit.ingest.IngestNode;
 import io.openwit.model.ClusterView;
@@ -16,15 +18,19 @@ import io.openwit.model.FingerprintKey;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.ReaderLimits;
+import io.openwit.process.AccessWatch;
+import io.openwit.process.CommandException;
+import io.openwit.reload.MistakenFileException;
+import io.openwit.reload.ReloadedFiles;
 import io.openwit.source.grpc.GrpcConfig;
 import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.HttpConfig;
 import io.openwit.source.http.OtlpHttpServer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -33,15 +39,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The gateway of this process: its workers, the OTLP doors, and the connections to the ingest nodes.
-public final class GatewayPart {
+final class GatewayPart {
     private static final long LOOK_MILLIS = 2;
-
-    /// Metric readers send every 60 seconds and should find their connection open.
-    private static final Duration HTTP_IDLE = Duration.ofSeconds(120);
-
-    /// A connection is kept at least this much longer than a body may take to arrive, so that a stalled client gets its
-    /// 503 first.
-    private static final Duration HTTP_IDLE_BEYOND_REQUEST = Duration.ofSeconds(30);
 
     private final Wiring wiring;
     private final Gateway gateway;
@@ -104,14 +103,14 @@ public final class GatewayPart {
         this.wiring = wiring;
         this.closeNodes = closeNodes;
         gateway = new Gateway(
-                limits(wiring.config()),
+                GatewayLimits.of(wiring.config()),
                 tokens.orElse(null),
                 quotas,
                 routes,
                 key,
                 wiring.clocks(),
                 clockSuspect,
-                ReloadedRules.watch(wiring),
+                rules(),
                 rejects,
                 wiring.telemetry(),
                 wiring.virtualThreads(),
@@ -124,56 +123,24 @@ public final class GatewayPart {
         http = wiring.get(ConfigKeys.HTTP_ENABLED) ? http() : null;
     }
 
-    /// The limits of the gateway in this configuration.
-    static GatewayConfig limits(Config config) {
-        int batchBytes = Math.toIntExact(config.get(ConfigKeys.BATCH_BYTES));
-        ReaderLimits limits = new ReaderLimits(
-                config.get(ConfigKeys.MAX_ATTRIBUTES),
-                Math.toIntExact(config.get(ConfigKeys.MAX_VALUE_BYTES)),
-                config.get(ConfigKeys.ON_EXCESS) == OnExcess.TRUNCATE,
-                nanos(config.get(ConfigKeys.MAX_PAST)),
-                nanos(config.get(ConfigKeys.MAX_FUTURE)),
-                batchBytes,
-                ReaderLimits.DEPTH);
-        return new GatewayConfig(
-                config.get(ConfigKeys.BATCH_SIZE),
-                batchBytes,
-                Duration.ofMillis(config.get(ConfigKeys.BATCH_TIMEOUT_MS)),
-                config.get(ConfigKeys.BUFFER_BYTES),
-                config.get(ConfigKeys.BUFFER_MESSAGES),
-                Math.toIntExact(largestRequest(config)),
-                Runtime.getRuntime().availableProcessors(),
-                GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
-                GatewayConfig.DEFAULT_MAX_OPEN_BYTES,
-                GatewayConfig.DEFAULT_SEND_ATTEMPTS,
-                GatewayConfig.DEFAULT_SEND_BACKOFF,
-                config.get(ConfigKeys.TOKEN_HEADER).toLowerCase(Locale.ROOT),
-                limits.withRetentionDays(retentionDays(config)));
-    }
-
-    /// Rows that storage would drop for their age are rejected at the door, where the client learns about it. A node
-    /// that hands its batches to another storage does not know that storage's retention. A gateway has no storage, so
-    /// the key can only mean that of its cluster.
-    private static int retentionDays(Config config) {
-        boolean applies =
-                config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.GATEWAY || FlightEndpoints.isStorageInside(config);
-        return applies ? config.get(ConfigKeys.STORAGE_RETENTION_DAYS) : 0;
-    }
-
-    /// The duration in nanoseconds. A duration that does not fit becomes the largest one.
-    private static long nanos(Duration duration) {
-        return duration.toSeconds() > Long.MAX_VALUE / 1_000_000_000L ? Long.MAX_VALUE : duration.toNanos();
-    }
-
-    /// The largest request that any door accepts. If Kafka is read, the limits of closed doors count as well, because a
-    /// record may be as large as any request.
-    public static long largestRequest(Config config) {
-        boolean all = config.get(ConfigKeys.KAFKA_ENABLED);
-        long grpc = all || config.get(ConfigKeys.GRPC_ENABLED) ? config.get(ConfigKeys.GRPC_MAX_MESSAGE) : 1;
-        long http = all || config.get(ConfigKeys.HTTP_ENABLED)
-                ? (long) config.get(ConfigKeys.HTTP_MAX_PAYLOAD_MB) << 20
-                : 1;
-        return Math.max(grpc, http);
+    /// Starts to watch the rules in the configuration file. A pipe such as `/dev/stdin` can be read only once, so it is
+    /// not watched.
+    ///
+    /// @throws CommandException the file has changed since the start and has a mistake
+    private TenantRules rules() throws CommandException {
+        Config config = wiring.config();
+        Optional<Path> file = config.file().filter(Files::isRegularFile);
+        if (file.isEmpty()) {
+            return RuleSections.book(config);
+        }
+        try {
+            ReloadedFiles<RuleBook> rules =
+                    ReloadedRules.open(config, file.get(), wiring.clocks(), wiring.telemetry());
+            wiring.loops().start("config-file", rules);
+            return (tenant, signal) -> rules.current().of(tenant, signal);
+        } catch (MistakenFileException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        }
     }
 
     private static int maxGrpcBytes(Wiring wiring) {
@@ -198,19 +165,11 @@ public final class GatewayPart {
                 wiring.get(ConfigKeys.HTTP_PORT),
                 wiring.get(ConfigKeys.HTTP_MAX_REQUESTS),
                 requestTimeout,
-                idleTimeout(requestTimeout),
+                GatewayLimits.idleTimeout(requestTimeout),
                 maxHttpBytes(wiring),
                 wiring.get(ConfigKeys.HTTP_ALLOWED_ORIGINS),
                 wiring.tls().door(ConfigKeys.HTTP_TLS));
         return new OtlpHttpServer(config, gateway, wiring.telemetry(), wiring.virtualThreads());
-    }
-
-    /// How long an HTTP connection may be idle.
-    ///
-    /// @param requestTimeout for a whole body to arrive
-    static Duration idleTimeout(Duration requestTimeout) {
-        Duration beyondRequest = requestTimeout.plus(HTTP_IDLE_BEYOND_REQUEST);
-        return beyondRequest.compareTo(HTTP_IDLE) > 0 ? beyondRequest : HTTP_IDLE;
     }
 
     /// Opens the doors for clients.

@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.control.gossip.GossipConfig;
 import io.openwit.control.gossip.Membership;
 import io.openwit.control.gossip.SharedSecret;
 import io.openwit.model.Bell;
 import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
+import io.openwit.process.CommandException;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Alarm;

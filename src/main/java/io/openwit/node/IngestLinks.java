@@ -5,6 +5,8 @@ import io.openwit.bulk.BulkClientConfig;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.model.NodeId;
+import io.openwit.process.CommandException;
+import io.openwit.process.Loops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -7,6 +7,7 @@ import io.openwit.gateway.Routes;
 import io.openwit.model.ClusterView;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.RoutingTable;
+import io.openwit.process.CommandException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

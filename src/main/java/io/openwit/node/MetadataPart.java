@@ -18,6 +18,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
+import io.openwit.process.CommandException;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;

@@ -3,6 +3,8 @@ package io.openwit.node;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.config.Role;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.control.gossip.Membership;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
@@ -74,7 +76,7 @@ final class OwnMember {
         if (!FlightEndpoints.isStorageInside(wiring.config())) {
             roles.remove(MemberRole.STORAGE);
         }
-        if (ControlPart.isInside(wiring.config())) {
+        if (GossipRules.canLead(wiring.config())) {
             roles.add(MemberRole.CONTROL);
         }
         return roles;

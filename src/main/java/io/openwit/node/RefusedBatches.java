@@ -21,6 +21,7 @@ import io.openwit.model.MalformedBatchException;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.write.OtlpWriter;
+import io.openwit.otlp.write.RowJson;
 import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.io.OutputStream;

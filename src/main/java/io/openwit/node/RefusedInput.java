@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.KafkaRules;
 import io.openwit.deadletter.InputLetter;
 import io.openwit.deadletter.InputLetters;
 import io.openwit.deadletter.InputLetters.Kind;
@@ -50,7 +51,7 @@ final class RefusedInput implements Rejects {
         recordsQueue = new LetterQueue(records, wiring.clocks(), wiring.telemetry());
         rowsQueue = new LetterQueue(rows, wiring.clocks(), wiring.telemetry());
         redrive = new InputRedrive(
-                wiring.get(ConfigKeys.KAFKA_ENABLED) ? KafkaPart.topics(wiring.config()) : List.of());
+                wiring.get(ConfigKeys.KAFKA_ENABLED) ? KafkaRules.topics(wiring.config()) : List.of());
         wiring.loops().start(RECORDS_LOOP, recordsQueue);
         wiring.loops().start(ROWS_LOOP, rowsQueue);
         LongConsumer scrubbed = wiring.telemetry().metrics().deadLetterBytesScrubbed::inc;

@@ -4,6 +4,7 @@ import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
 import io.openwit.model.Member;
 import io.openwit.model.NodeId;
+import io.openwit.process.CommandException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;

@@ -2,6 +2,8 @@ package io.openwit.node;
 
 import io.openwit.archive.ArchiveReader;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.disk.Disk;
 import io.openwit.model.NodeId;
 import java.io.IOException;

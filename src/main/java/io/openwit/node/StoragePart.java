@@ -14,6 +14,8 @@ import io.openwit.handoff.StorageInside;
 import io.openwit.model.BatchId;
 import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.process.AccessWatch;
+import io.openwit.process.CommandException;
 import io.openwit.storage.QueryCsv;
 import io.openwit.storage.QueryFailedException;
 import io.openwit.storage.QueryJson;

@@ -46,9 +46,10 @@ class ArchitectureTest {
 
     private static final Set<String> EXCLUSIVE = Set.of("org.snakeyaml", "picocli");
 
-    /// The members of the JDK that read a system clock or create threads, as [CompiledClass#members] names them.
+    /// The methods and constructors that read a system clock or create threads, as [CompiledClass#members] names them.
     private static final Pattern CLOCK_OR_THREAD = Pattern.compile(String.join(
             "|",
+            "io\\.openwit\\.process\\.(SystemClocks|Loops)#<init>.*",
             "java\\.lang\\.System#(currentTimeMillis|nanoTime)\\(.*",
             "java\\.time\\..*#(now|dateNow)\\((?!Ljava/time/Clock;).*",
             "java\\.time\\.(Clock|InstantSource)#(system|tick[A-Z]).*",

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.process.CommandException;
+import io.openwit.process.DataDirectory;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.cli.Main;
+import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.Token;
 import io.openwit.gateway.TokenSet;
+import io.openwit.process.ExitCode;
+import io.openwit.process.JvmFlags;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

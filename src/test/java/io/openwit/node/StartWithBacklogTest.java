@@ -10,6 +10,7 @@ import io.openwit.bench.Producers;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.process.SystemClocks;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

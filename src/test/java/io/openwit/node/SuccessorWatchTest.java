@@ -11,6 +11,7 @@ import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
+import io.openwit.process.CommandException;
 import io.openwit.wal.ManualClocks;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,12 +1,13 @@
 package io.openwit.pipeline;
 
 import io.openwit.config.Config;
-import io.openwit.node.ConfigRules;
+import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Logger;
@@ -49,7 +50,7 @@ public final class NodeInJvm extends RunningNode {
         try {
             doors.putAll(captured.call(() -> {
                 Config config = ConfigRules.read(file, assignments(), Optional.of(role), System::getenv);
-                ConfigRules.warnings(config).forEach(LOG::warning);
+                ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
                 runtime = new NodeRuntime(config, this::diskFailed);
                 runtime.start();
                 return runtime.doors();

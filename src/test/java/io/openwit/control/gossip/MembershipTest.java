@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.model.MemberState;
-import io.openwit.node.SystemClocks;
+import io.openwit.process.SystemClocks;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
 import java.net.DatagramPacket;

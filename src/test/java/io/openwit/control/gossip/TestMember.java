@@ -9,7 +9,7 @@ import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
-import io.openwit.node.SystemClocks;
+import io.openwit.process.SystemClocks;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,0 +1,337 @@
+package io.openwit.config.rules;
+
+import static io.openwit.config.ConfigKeys.ADMIN_BIND;
+import static io.openwit.config.ConfigKeys.ADMIN_TLS;
+import static io.openwit.config.ConfigKeys.ALLOW_UNAUTHENTICATED;
+import static io.openwit.config.ConfigKeys.ARCHIVE_MAX_LAG;
+import static io.openwit.config.ConfigKeys.ARCHIVE_ON_LAG;
+import static io.openwit.config.ConfigKeys.AUTHENTICATION;
+import static io.openwit.config.ConfigKeys.BATCH_BYTES;
+import static io.openwit.config.ConfigKeys.BUFFER_BYTES;
+import static io.openwit.config.ConfigKeys.DEDUP_TENANTS;
+import static io.openwit.config.ConfigKeys.DEPLOYMENT_MODE;
+import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
+import static io.openwit.config.ConfigKeys.FLIGHT_ENDPOINT;
+import static io.openwit.config.ConfigKeys.FLIGHT_ENDPOINTS;
+import static io.openwit.config.ConfigKeys.GOSSIP_SEEDS;
+import static io.openwit.config.ConfigKeys.GRPC_BIND;
+import static io.openwit.config.ConfigKeys.GRPC_ENABLED;
+import static io.openwit.config.ConfigKeys.GRPC_MAX_MESSAGE;
+import static io.openwit.config.ConfigKeys.GRPC_TLS;
+import static io.openwit.config.ConfigKeys.HTTP_BIND;
+import static io.openwit.config.ConfigKeys.HTTP_ENABLED;
+import static io.openwit.config.ConfigKeys.HTTP_MAX_PAYLOAD_MB;
+import static io.openwit.config.ConfigKeys.HTTP_TLS;
+import static io.openwit.config.ConfigKeys.INGEST_BIND;
+import static io.openwit.config.ConfigKeys.INGEST_NODES;
+import static io.openwit.config.ConfigKeys.INGEST_TLS;
+import static io.openwit.config.ConfigKeys.INGEST_TOKENS;
+import static io.openwit.config.ConfigKeys.KAFKA_BROKERS;
+import static io.openwit.config.ConfigKeys.KAFKA_ENABLED;
+import static io.openwit.config.ConfigKeys.KAFKA_PROPERTIES;
+import static io.openwit.config.ConfigKeys.KAFKA_TOPICS;
+import static io.openwit.config.ConfigKeys.MEMORY_GB;
+import static io.openwit.config.ConfigKeys.POSTGRES;
+import static io.openwit.config.ConfigKeys.POSTGRES_EMBEDDED;
+import static io.openwit.config.ConfigKeys.STORAGE_BIND;
+import static io.openwit.config.ConfigKeys.STORAGE_TLS;
+import static io.openwit.config.ConfigKeys.STORAGE_TOKENS;
+import static io.openwit.config.ConfigKeys.TOKENS_FILE;
+import static io.openwit.config.ConfigKeys.TOKEN_HEADER;
+import static io.openwit.config.ConfigKeys.TRACING_ENDPOINT;
+import static io.openwit.config.ConfigKeys.WAL_MAX_BYTES;
+import static io.openwit.config.ConfigKeys.WAL_SEGMENT_BYTES;
+
+import io.openwit.archive.ArchiveConfig.OnLag;
+import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys.Mode;
+import io.openwit.config.ConfigReader;
+import io.openwit.config.HostPort;
+import io.openwit.config.Role;
+import io.openwit.model.RoutingTable;
+import io.openwit.model.TenantId;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Checks the keys that depend on each other. Each key alone has been checked already.
+public final class ConfigRules {
+    /// The WAL needs a segment to write, a prepared one, and one that the followers still read.
+    private static final int MIN_SEGMENTS = 3;
+
+    private final Config config;
+    private final Role role;
+    private final List<String> mistakes = new ArrayList<>();
+
+    private ConfigRules(Config config) {
+        this.config = config;
+        role = config.get(DEPLOYMENT_ROLE);
+    }
+
+    /// Reads and checks the configuration of a node. The parameters are those of [ConfigReader#read].
+    public static Config read(
+            Optional<Path> file,
+            List<String> sets,
+            Optional<String> role,
+            Function<String, @Nullable String> environment)
+            throws ConfigException {
+        return ConfigReader.read(file, sets, role, environment, ConfigRules::mistakes);
+    }
+
+    /// The mistakes, one line each: where, what, and what to do. Empty if there are none.
+    public static List<String> mistakes(Config config) {
+        ConfigRules rules = new ConfigRules(config);
+        rules.deployment();
+        rules.sizes();
+        rules.tenants();
+        rules.neighbours();
+        rules.kafka();
+        rules.postgres();
+        rules.security();
+        rules.tracing();
+        rules.memory();
+        rules.mistakes.addAll(TlsRules.mistakes(config));
+        rules.mistakes.addAll(TokenRules.mistakes(config));
+        rules.mistakes.addAll(GossipRules.mistakes(config));
+        return rules.mistakes;
+    }
+
+    private void deployment() {
+        Optional<Mode> mode = config.get(DEPLOYMENT_MODE);
+        if (role == Role.CONTROL && GossipRules.listen(config).isEmpty()) {
+            wrong(DEPLOYMENT_ROLE, "role control needs a cluster: set networking.gossip.seeds, or"
+                    + " networking.gossip.listen_addr for its first node");
+        }
+        if (mode.equals(Optional.of(Mode.DISTRIBUTED)) && role == Role.STANDALONE) {
+            wrong(DEPLOYMENT_MODE,
+                    "deployment.mode is distributed: set deployment.role (or --role) to gateway, ingest, storage or"
+                            + " control");
+        }
+        if (mode.equals(Optional.of(Mode.STANDALONE)) && role != Role.STANDALONE) {
+            wrong(DEPLOYMENT_MODE, "deployment.mode is standalone, but the role is " + role.label()
+                    + ": set it to distributed, or remove it");
+        }
+        if (role.hasGateway() && !config.get(GRPC_ENABLED) && !config.get(HTTP_ENABLED) && !config.get(KAFKA_ENABLED)) {
+            wrong(GRPC_ENABLED, "ingestion.sources.{grpc, http, kafka}.enabled are all false: enable one of them");
+        }
+    }
+
+    private void sizes() {
+        long largest = GatewayLimits.largestRequest(config);
+        if (config.get(BUFFER_BYTES) < largest) {
+            boolean isGrpc = (config.get(GRPC_ENABLED) || config.get(KAFKA_ENABLED))
+                    && largest == config.get(GRPC_MAX_MESSAGE);
+            ConfigKey<?> larger = isGrpc ? GRPC_MAX_MESSAGE : HTTP_MAX_PAYLOAD_MB;
+            wrong(BUFFER_BYTES, "processing.buffer.max_size_bytes is " + config.get(BUFFER_BYTES)
+                    + " bytes, but must hold the largest message: " + largest + " bytes ("
+                            + larger.name() + ")");
+        }
+        if (config.get(WAL_SEGMENT_BYTES) < 2 * config.get(BATCH_BYTES)) {
+            wrong(WAL_SEGMENT_BYTES,
+                    "processing.wal.segment_bytes must be at least twice ingestion.batching.batch_bytes:"
+                    + " a segment holds a batch and what the WAL adds to it");
+        }
+        if (config.get(WAL_SEGMENT_BYTES) % 4096 != 0) {
+            wrong(WAL_SEGMENT_BYTES, "processing.wal.segment_bytes must be a multiple of 4096");
+        }
+        Optional<Long> maxBytes = config.get(WAL_MAX_BYTES);
+        if (maxBytes.isPresent() && maxBytes.get() < MIN_SEGMENTS * config.get(WAL_SEGMENT_BYTES)) {
+            wrong(WAL_MAX_BYTES, "processing.wal.max_bytes must hold " + MIN_SEGMENTS
+                    + " segments of processing.wal.segment_bytes");
+        }
+        Optional<Long> maxLag = config.get(ARCHIVE_MAX_LAG);
+        if (config.get(ARCHIVE_ON_LAG) == OnLag.GAP
+                && maxLag.isPresent()
+                && maxBytes.isPresent()
+                && maxLag.get() > maxBytes.get() - MIN_SEGMENTS * config.get(WAL_SEGMENT_BYTES)) {
+            wrong(ARCHIVE_MAX_LAG, "archive.max_lag_bytes must be " + MIN_SEGMENTS + " segments below"
+                    + " processing.wal.max_bytes, or the WAL is full before the archive leaves a gap");
+        }
+    }
+
+    /// A configuration that the first release accepted still starts, with a warning of [#warnings].
+    private void memory() {
+        MemoryPlan plan = MemoryPlan.of(config, ContainerMemory.limitBytes());
+        if (mistakes.isEmpty() && !plan.fits() && !config.isOfFirstRelease()) {
+            wrong(MEMORY_GB, excess(plan));
+        }
+    }
+
+    /// What deserves the operator's attention, although the node starts; one line each.
+    ///
+    /// @param now decides which certificates expire soon
+    public static List<String> warnings(Config config, Instant now) {
+        List<String> warnings = new ArrayList<>(config.warnings());
+        MemoryPlan plan = MemoryPlan.of(config, ContainerMemory.limitBytes());
+        if (!plan.fits()) {
+            warnings.add(config.where(MEMORY_GB) + excess(plan));
+        }
+        warnings.addAll(TlsRules.warnings(config, now));
+        warnings.addAll(GossipRules.warnings(config));
+        warnings.addAll(RuleSections.warnings(config));
+        if (config.get(DEPLOYMENT_ROLE) == Role.GATEWAY
+                && !config.get(INGEST_NODES).isEmpty()
+                && !config.get(GOSSIP_SEEDS).isEmpty()) {
+            warnings.add(config.where(INGEST_NODES) + "gateway.ingest_nodes is set, so this gateway sends to these nodes"
+                    + " alone, also while one of them is down: remove it to use all ingest nodes of the cluster");
+        }
+        config.get(TOKENS_FILE).filter(file -> !config.get(AUTHENTICATION) && !Files.exists(file)).ifPresent(file ->
+                warnings.add(config.where(TOKENS_FILE) + TOKENS_FILE.name() + ": " + file
+                        + " does not exist, so no tenant has a quota"));
+        return warnings;
+    }
+
+    private static String excess(MemoryPlan plan) {
+        return "memory.max_memory_gb: the limits of this configuration do not fit: " + plan
+                + "; raise it, or lower processing.buffer.max_size_bytes (heap), ingestion.grpc.max_message_size"
+                + " (arriving), processing.dedup.max_entries (dedup) or storage_node.sql.memory_bytes (sql)";
+    }
+
+    private void tenants() {
+        for (String tenant : config.all(DEDUP_TENANTS).keySet()) {
+            try {
+                new TenantId(tenant);
+            } catch (IllegalArgumentException e) {
+                mistakes.add("processing.dedup.tenants." + tenant + ": " + e.getMessage());
+            }
+        }
+    }
+
+    private void neighbours() {
+        List<HostPort> nodes = config.get(INGEST_NODES);
+        if (role == Role.GATEWAY && nodes.isEmpty() && GossipRules.listen(config).isEmpty()) {
+            wrong(INGEST_NODES, "gateway.ingest_nodes is required for role gateway: [host:port, …]. A gateway of a"
+                    + " cluster needs networking.gossip.seeds instead");
+        }
+        if (nodes.size() > RoutingTable.MAX_NODES || new HashSet<>(nodes).size() != nodes.size()) {
+            wrong(INGEST_NODES, "gateway.ingest_nodes must name each node only once, and " + RoutingTable.MAX_NODES
+                    + " nodes at most");
+        }
+        if (nodes.stream().anyMatch(node -> node.port() == 0)) {
+            wrong(INGEST_NODES, "gateway.ingest_nodes: a node cannot be reached at port 0");
+        }
+        try {
+            if (FlightEndpoints.of(config).isEmpty() && role == Role.INGEST) {
+                wrong(FLIGHT_ENDPOINT, "handoff.flight.endpoint is required for role ingest: grpc://host:9401");
+            }
+        } catch (IllegalArgumentException e) {
+            ConfigKey<?> key = config.get(FLIGHT_ENDPOINTS).isEmpty() ? FLIGHT_ENDPOINT : FLIGHT_ENDPOINTS;
+            wrong(key, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void kafka() {
+        if (!config.get(KAFKA_ENABLED)) {
+            return;
+        }
+        if (config.get(KAFKA_BROKERS).isEmpty()) {
+            wrong(KAFKA_BROKERS, "ingestion.kafka.brokers is required if ingestion.sources.kafka.enabled is true,"
+                    + " such as broker:9092");
+        }
+        try {
+            if (KafkaRules.topics(config).isEmpty()) {
+                wrong(KAFKA_TOPICS, "ingestion.kafka.topics names no topic: add one, such as"
+                        + " [{pattern: \"otlp_{signal}_{tenant}\", format: otlp_proto}]");
+            }
+        } catch (IllegalArgumentException e) {
+            wrong(KAFKA_TOPICS, "ingestion.kafka.topics: " + e.getMessage());
+        }
+        mistakes.addAll(KafkaRules.mistakes(config.all(KAFKA_PROPERTIES)));
+    }
+
+    private void postgres() {
+        boolean embedded = config.get(POSTGRES_EMBEDDED).orElse(false);
+        boolean refused = !config.get(POSTGRES_EMBEDDED).orElse(true);
+        boolean connection = config.get(POSTGRES).isPresent();
+        if (embedded && role != Role.STANDALONE) {
+            wrong(POSTGRES_EMBEDDED, "metastore.postgres.embedded is only for role standalone: set"
+                    + " metastore.postgres.connection_string instead");
+        } else if ((role == Role.INGEST || role == Role.CONTROL) && !connection) {
+            wrong(POSTGRES, "metastore.postgres.connection_string is required for role " + role.label());
+        } else if (embedded && connection) {
+            wrong(POSTGRES_EMBEDDED,
+                    "set either metastore.postgres.embedded or metastore.postgres.connection_string, not both");
+        } else if (role == Role.STANDALONE && refused && !connection) {
+            wrong(POSTGRES_EMBEDDED,
+                    "metastore.postgres.embedded is false, so metastore.postgres.connection_string is required");
+        }
+    }
+
+    private void security() {
+        boolean authentication = config.get(AUTHENTICATION);
+        if (authentication && role != Role.INGEST && config.get(TOKENS_FILE).isEmpty()) {
+            wrong(AUTHENTICATION, "security.authentication.enabled needs security.authentication.tokens_file");
+        }
+        if (authentication && role == Role.INGEST && config.get(INGEST_TOKENS).isEmpty()
+                && !TlsRules.takesCertificates(config, INGEST_TLS)) {
+            wrong(AUTHENTICATION, "security.authentication.enabled needs ingest_node.tokens_file for role ingest");
+        }
+        if (authentication && role == Role.STORAGE && config.get(STORAGE_TOKENS).isEmpty()
+                && !TlsRules.takesCertificates(config, STORAGE_TLS)) {
+            wrong(AUTHENTICATION, "security.authentication.enabled needs storage_node.tokens_file for role storage");
+        }
+        if (!config.get(TOKEN_HEADER).matches("[A-Za-z0-9-]{1,64}")) {
+            wrong(TOKEN_HEADER, "security.authentication.token_header must be the name of a header, such as"
+                    + " X-Auth-Token");
+        }
+        if (role.hasGateway()) {
+            loopback(GRPC_BIND, config.get(GRPC_BIND),
+                    authentication || !config.get(GRPC_ENABLED) || TlsRules.takesCertificates(config, GRPC_TLS));
+            loopback(HTTP_BIND, config.get(HTTP_BIND),
+                    authentication || !config.get(HTTP_ENABLED) || TlsRules.takesCertificates(config, HTTP_TLS));
+        }
+        if (role.hasIngest()) {
+            boolean closed = role == Role.STANDALONE && authentication;
+            loopback(INGEST_BIND, config.get(INGEST_BIND), closed || config.get(INGEST_TOKENS).isPresent()
+                    || TlsRules.takesCertificates(config, INGEST_TLS));
+        }
+        if (FlightEndpoints.isStorageInside(config)) {
+            boolean closed = role == Role.STANDALONE && authentication;
+            loopback(STORAGE_BIND, config.get(STORAGE_BIND).host(), closed || config.get(STORAGE_TOKENS).isPresent()
+                    || TlsRules.takesCertificates(config, STORAGE_TLS));
+        }
+        loopback(
+                ADMIN_BIND,
+                config.get(ADMIN_BIND),
+                authentication && config.get(TOKENS_FILE).isPresent()
+                        || TlsRules.takesCertificates(config, ADMIN_TLS));
+    }
+
+    private void loopback(ConfigKey<?> key, String host, boolean asksForToken) {
+        if (host.isBlank()) {
+            wrong(key, key.name() + " must be an address, such as 127.0.0.1");
+        } else if (!asksForToken && !config.get(ALLOW_UNAUTHENTICATED) && !HostPort.isLoopback(host)) {
+            wrong(key, key.name() + " is " + host + ", which other machines can reach without a token: set"
+                    + " security.authentication.enabled: true, or security.allow_unauthenticated: true");
+        }
+    }
+
+    private void tracing() {
+        config.get(TRACING_ENDPOINT).ifPresent(endpoint -> {
+            try {
+                URI uri = new URI(endpoint);
+                if (uri.getHost() != null && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))) {
+                    return;
+                }
+            } catch (URISyntaxException e) {
+                wrong(TRACING_ENDPOINT, "observability.tracing.endpoint: " + e.getMessage());
+                return;
+            }
+            wrong(TRACING_ENDPOINT, "observability.tracing.endpoint must be a URL, such as http://127.0.0.1:4318");
+        });
+    }
+
+    private void wrong(ConfigKey<?> key, String mistake) {
+        mistakes.add(config.where(key) + mistake);
+    }
+}

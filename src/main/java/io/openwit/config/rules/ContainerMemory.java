@@ -1,0 +1,34 @@
+package io.openwit.config.rules;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The memory limit of the container or service that this process runs in.
+final class ContainerMemory {
+    private static final Path MACHINE = Path.of("/proc/meminfo");
+    private static final Pattern TOTAL = Pattern.compile("MemTotal: *([0-9]+) kB");
+
+    private ContainerMemory() {}
+
+    /// Empty if there is no limit. The JVM knows the control groups of Linux; it reports the smaller one of their limit
+    /// and the machine's memory.
+    static OptionalLong limitBytes() {
+        long available = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+        return available < machineBytes() ? OptionalLong.of(available) : OptionalLong.empty();
+    }
+
+    private static long machineBytes() {
+        try {
+            Matcher total = TOTAL.matcher(Files.readString(MACHINE));
+            return total.find() ? Long.parseLong(total.group(1)) << 10 : 0;
+        } catch (IOException _) {
+            return 0; // not Linux, so there are no control groups
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.openwit.config.rules;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.ConfigKeys.OnExcess;
+import io.openwit.config.Role;
+import io.openwit.gateway.GatewayConfig;
+import io.openwit.otlp.ReaderLimits;
+import java.time.Duration;
+import java.util.Locale;
+
+/// Derives the limits of the gateway and of its doors from the configuration.
+public final class GatewayLimits {
+    /// Metric readers send every 60 seconds and should find their connection open.
+    private static final Duration HTTP_IDLE = Duration.ofSeconds(120);
+
+    /// A connection is kept at least this much longer than a body may take to arrive, so that a stalled client gets its
+    /// 503 first.
+    private static final Duration HTTP_IDLE_BEYOND_REQUEST = Duration.ofSeconds(30);
+
+    private GatewayLimits() {}
+
+    /// The limits of the gateway in this configuration.
+    public static GatewayConfig of(Config config) {
+        int batchBytes = Math.toIntExact(config.get(ConfigKeys.BATCH_BYTES));
+        ReaderLimits limits = new ReaderLimits(
+                config.get(ConfigKeys.MAX_ATTRIBUTES),
+                Math.toIntExact(config.get(ConfigKeys.MAX_VALUE_BYTES)),
+                config.get(ConfigKeys.ON_EXCESS) == OnExcess.TRUNCATE,
+                nanos(config.get(ConfigKeys.MAX_PAST)),
+                nanos(config.get(ConfigKeys.MAX_FUTURE)),
+                batchBytes,
+                ReaderLimits.DEPTH);
+        return new GatewayConfig(
+                config.get(ConfigKeys.BATCH_SIZE),
+                batchBytes,
+                Duration.ofMillis(config.get(ConfigKeys.BATCH_TIMEOUT_MS)),
+                config.get(ConfigKeys.BUFFER_BYTES),
+                config.get(ConfigKeys.BUFFER_MESSAGES),
+                Math.toIntExact(largestRequest(config)),
+                Runtime.getRuntime().availableProcessors(),
+                GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
+                GatewayConfig.DEFAULT_MAX_OPEN_BYTES,
+                GatewayConfig.DEFAULT_SEND_ATTEMPTS,
+                GatewayConfig.DEFAULT_SEND_BACKOFF,
+                config.get(ConfigKeys.TOKEN_HEADER).toLowerCase(Locale.ROOT),
+                limits.withRetentionDays(retentionDays(config)));
+    }
+
+    /// Rows that storage would drop for their age are rejected at the door, where the client learns about it. A node
+    /// that hands its batches to another storage does not know that storage's retention. A gateway has no storage, so
+    /// the key can only mean that of its cluster.
+    private static int retentionDays(Config config) {
+        boolean applies =
+                config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.GATEWAY || FlightEndpoints.isStorageInside(config);
+        return applies ? config.get(ConfigKeys.STORAGE_RETENTION_DAYS) : 0;
+    }
+
+    /// The duration in nanoseconds. A duration that does not fit becomes the largest one.
+    private static long nanos(Duration duration) {
+        return duration.toSeconds() > Long.MAX_VALUE / 1_000_000_000L ? Long.MAX_VALUE : duration.toNanos();
+    }
+
+    /// The largest request that any door accepts. If Kafka is read, the limits of closed doors count as well, because a
+    /// record may be as large as any request.
+    public static long largestRequest(Config config) {
+        boolean all = config.get(ConfigKeys.KAFKA_ENABLED);
+        long grpc = all || config.get(ConfigKeys.GRPC_ENABLED) ? config.get(ConfigKeys.GRPC_MAX_MESSAGE) : 1;
+        long http = all || config.get(ConfigKeys.HTTP_ENABLED)
+                ? (long) config.get(ConfigKeys.HTTP_MAX_PAYLOAD_MB) << 20
+                : 1;
+        return Math.max(grpc, http);
+    }
+
+    /// How long an HTTP connection may be idle.
+    ///
+    /// @param requestTimeout for a whole body to arrive
+    public static Duration idleTimeout(Duration requestTimeout) {
+        Duration beyondRequest = requestTimeout.plus(HTTP_IDLE_BEYOND_REQUEST);
+        return beyondRequest.compareTo(HTTP_IDLE) > 0 ? beyondRequest : HTTP_IDLE;
+    }
+}

@@ -1,0 +1,119 @@
+package io.openwit.config.rules;
+
+import static io.openwit.config.ConfigKeys.ADVERTISE;
+import static io.openwit.config.ConfigKeys.ALLOW_UNAUTHENTICATED;
+import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
+import static io.openwit.config.ConfigKeys.GOSSIP_LISTEN;
+import static io.openwit.config.ConfigKeys.GOSSIP_SECRET;
+import static io.openwit.config.ConfigKeys.GOSSIP_SEEDS;
+import static io.openwit.config.ConfigKeys.INGEST_NODES;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.HostPort;
+import io.openwit.config.Role;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Tells whether a node belongs to a cluster, and checks the keys for that.
+public final class GossipRules {
+    /// Where a node listens that has seeds but no address of its own.
+    private static final HostPort DEFAULT = new HostPort("127.0.0.1", 7946);
+
+    private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::", "*");
+
+    private GossipRules() {}
+
+    /// Where gossip listens; empty if the node belongs to no cluster.
+    public static Optional<HostPort> listen(Config config) {
+        return isIgnored(config) ? Optional.empty() : wished(config);
+    }
+
+    /// Whether the keys keep the meaning that they had in the first release: none. A configuration of that release may
+    /// have values with which no cluster can work, and must start all the same.
+    private static boolean isIgnored(Config config) {
+        Role role = config.get(DEPLOYMENT_ROLE);
+        boolean needsCluster = role == Role.CONTROL || role == Role.GATEWAY && config.get(INGEST_NODES).isEmpty();
+        return config.isOfFirstRelease() && !needsCluster && !found(config).isEmpty();
+    }
+
+    private static Optional<HostPort> wished(Config config) {
+        Optional<HostPort> listen = config.get(GOSSIP_LISTEN);
+        return listen.isEmpty() && !config.get(GOSSIP_SEEDS).isEmpty() ? Optional.of(DEFAULT) : listen;
+    }
+
+    /// Where the other members reach this one. Port 0 stands for the port that gossip listens on.
+    ///
+    /// @throws IllegalArgumentException the address is neither HOST nor HOST:PORT
+    public static HostPort advertised(Config config, HostPort listen) {
+        Optional<String> address = config.get(ADVERTISE);
+        if (address.isEmpty()) {
+            return new HostPort(listen.host(), 0);
+        }
+        String text = address.get();
+        if (text.indexOf(':') >= 0 && text.indexOf(':') == text.lastIndexOf(':') || text.contains("]:")) {
+            return HostPort.parse(text);
+        }
+        return new HostPort(text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text, 0);
+    }
+
+    /// All mistakes in the keys for gossip, one line each.
+    static List<String> mistakes(Config config) {
+        return isIgnored(config) ? List.of() : found(config);
+    }
+
+    /// The mistakes for which the node belongs to no cluster, but starts.
+    static List<String> warnings(Config config) {
+        return isIgnored(config)
+                ? found(config).stream().map(mistake -> mistake + ". Until then the node belongs to no cluster").toList()
+                : List.of();
+    }
+
+    private static List<String> found(Config config) {
+        Optional<HostPort> listen = wished(config);
+        if (listen.isEmpty()) {
+            return List.of();
+        }
+        List<String> mistakes = new ArrayList<>();
+        String host = listen.get().host();
+        if (!HostPort.isLoopback(host) && config.get(GOSSIP_SECRET).isEmpty() && !config.get(ALLOW_UNAUTHENTICATED)) {
+            mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", which other machines can reach without a"
+                    + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true"));
+        }
+        if (ANY_ADDRESS.contains(host) && config.get(ADVERTISE).isEmpty()) {
+            mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", at which no other member reaches this one: set"
+                    + " networking.advertise_address to this machine's name or address"));
+        }
+        if (config.get(GOSSIP_SEEDS).stream().anyMatch(seed -> seed.port() == 0)) {
+            mistakes.add(wrong(config, GOSSIP_SEEDS, "has a seed with port 0, at which no member can be reached"));
+        }
+        try {
+            advertised(config, listen.get());
+        } catch (IllegalArgumentException e) {
+            mistakes.add(wrong(config, ADVERTISE, "must be HOST or HOST:PORT"));
+        }
+        return mistakes;
+    }
+
+    private static String wrong(Config config, ConfigKey<?> key, String mistake) {
+        return config.where(key) + key.name() + " " + mistake;
+    }
+
+    /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a
+    /// cluster that shares a Postgres.
+    public static boolean canLead(Config config) {
+        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        return role == Role.CONTROL || role == Role.STANDALONE && sharesPostgres(config);
+    }
+
+    /// Whether the node belongs to a cluster, and has a Postgres that other nodes have as well.
+    public static boolean sharesPostgres(Config config) {
+        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        return (role.hasIngest() || role == Role.CONTROL)
+                && listen(config).isPresent()
+                && config.get(ConfigKeys.POSTGRES).isPresent();
+    }
+}

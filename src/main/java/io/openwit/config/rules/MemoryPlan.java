@@ -1,0 +1,159 @@
+package io.openwit.config.rules;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.Role;
+import io.openwit.ingest.DedupWindow;
+import io.openwit.process.CommandException;
+import io.openwit.source.grpc.OtlpGrpcServer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+
+/// How the memory of a node is shared out. Each part has a limit, and their sum has to fit in `memory.max_memory_gb`.
+/// Limits that the configuration does not set are chosen so that they fit.
+///
+/// @param ceilingBytes most memory that the node may take
+/// @param parts limit of each part in bytes, in the order in which the log shows them
+/// @param dedupRows capacity of the dedup window for rows
+/// @param dedupRequests capacity of the dedup window for requests
+/// @param sqlBytes memory for SQL
+public record MemoryPlan(
+        long ceilingBytes, Map<String, Long> parts, int dedupRows, int dedupRequests, long sqlBytes) {
+    private static final long MIB = 1L << 20;
+    private static final long GIB = 1L << 30;
+
+    /// Code, classes, stacks and the tables of the garbage collector, measured at full load.
+    private static final long JVM_BYTES = 150 * MIB;
+
+    /// Buffers for files and connections, besides the messages that arrive over gRPC.
+    private static final long BUFFER_BYTES = 48 * MIB;
+
+    /// Records that librdkafka has fetched ahead: `queued.max.messages.kbytes`.
+    private static final long KAFKA_BYTES = 64 * MIB;
+
+    /// The embedded Postgres is a process of its own, but shares the memory of a container.
+    private static final long POSTGRES_BYTES = 64 * MIB;
+
+    private static final long LEAST_HEAP_BYTES = 256 * MIB;
+    private static final long LEAST_SQL_BYTES = 192 * MIB;
+    private static final long USUAL_SQL_BYTES = 512 * MIB;
+    private static final int LARGEST_WINDOW = 23;
+    private static final int SMALLEST_WINDOW = 16;
+
+    /// The plan for a process that has not been started yet.
+    ///
+    /// @param container the memory limit of the container or service; empty if there is none
+    public static MemoryPlan of(Config config, OptionalLong container) {
+        return of(config, container, heapBytes(config, ceilingBytes(config, container)));
+    }
+
+    /// @param heapBytes largest size of the heap
+    public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
+        long ceiling = ceilingBytes(config, container);
+        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        boolean hasStorage = FlightEndpoints.isStorageInside(config);
+        Map<String, Long> parts = new LinkedHashMap<>();
+        parts.put("heap", heapBytes);
+        parts.put("jvm", JVM_BYTES);
+        parts.put("buffers", BUFFER_BYTES);
+        if (role.hasGateway() && config.get(ConfigKeys.GRPC_ENABLED)) {
+            parts.put("arriving", OtlpGrpcServer.maxArrivingBytes(config.get(ConfigKeys.GRPC_MAX_MESSAGE)));
+        }
+        if (role.hasGateway() && config.get(ConfigKeys.KAFKA_ENABLED)) {
+            parts.put("kafka", KAFKA_BYTES);
+        }
+        if (role == Role.STANDALONE && config.get(ConfigKeys.POSTGRES).isEmpty()) {
+            parts.put("postgres", POSTGRES_BYTES);
+        }
+        long sql = config.get(ConfigKeys.STORAGE_SQL_MEMORY)
+                .orElse(Math.clamp(ceiling / 4, LEAST_SQL_BYTES, USUAL_SQL_BYTES));
+        if (hasStorage) {
+            parts.put("sql", sql);
+        }
+        // A larger heap than planned was set with -Xmx. It must not take the memory of the dedup windows.
+        long left = ceiling - sum(parts) + Math.max(0, heapBytes - heapBytes(config, ceiling));
+        int power = LARGEST_WINDOW;
+        while (power > SMALLEST_WINDOW && windowBytes(1 << power, 1 << power - 1) > left) {
+            power--;
+        }
+        int rows = config.get(ConfigKeys.DEDUP_MAX_ENTRIES).orElse(1 << power);
+        int requests = config.get(ConfigKeys.DEDUP_MAX_REQUESTS).orElse(1 << power - 1);
+        if (role.hasIngest() && config.get(ConfigKeys.DEDUP_ENABLED)) {
+            parts.put("dedup", windowBytes(rows, requests));
+        }
+        return new MemoryPlan(ceiling, parts, rows, requests, sql);
+    }
+
+    /// The JVM flag for the heap of a node with this configuration: `-Xmx448m`.
+    public static String heapFlag(Config config) {
+        return "-Xmx" + of(config, ContainerMemory.limitBytes()).heapBytes() / MIB + "m";
+    }
+
+    /// The plan for this process.
+    ///
+    /// @throws CommandException the heap is too small for the requests that the configuration allows
+    public static MemoryPlan ofProcess(Config config) throws CommandException {
+        long heap = Runtime.getRuntime().maxMemory();
+        long requests = config.get(ConfigKeys.BUFFER_BYTES);
+        if (config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway() && requests > heap / 2) {
+            throw CommandException.usage("processing.buffer.max_size_bytes is " + requests
+                    + " bytes, more than half of the heap of " + heap + " bytes: set at least -Xmx"
+                    + requestHeap(requests) / MIB + "m in OPENWIT_JAVA_OPTS, or no -Xmx");
+        }
+        return of(config, ContainerMemory.limitBytes(), heap);
+    }
+
+    /// The smallest heap for this many bytes of unanswered requests.
+    private static long requestHeap(long requestBytes) {
+        return requestBytes * 5 / 2;
+    }
+
+    private static long ceilingBytes(Config config, OptionalLong container) {
+        Optional<Integer> written = config.get(ConfigKeys.MEMORY_GB);
+        if (written.isPresent()) {
+            return written.get() * GIB;
+        }
+        return container.orElse(FlightEndpoints.isStorageInside(config) ? 2 * GIB : GIB);
+    }
+
+    /// Somewhat less than half of the ceiling, or a quarter if storage needs its own share. Unanswered requests take two
+    /// fifths of the heap at most.
+    private static long heapBytes(Config config, long ceiling) {
+        long share = ceiling * 7 / (FlightEndpoints.isStorageInside(config) ? 32 : 16);
+        long requests = config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway() ? config.get(ConfigKeys.BUFFER_BYTES) : 0;
+        return Math.max(share, Math.max(requestHeap(requests), LEAST_HEAP_BYTES));
+    }
+
+    /// While the window for rows grows, it needs up to two ninths more for a moment.
+    private static long windowBytes(int rows, int requests) {
+        return DedupWindow.bytes(rows) * 11 / 9 + DedupWindow.bytes(requests);
+    }
+
+    private static long sum(Map<String, Long> parts) {
+        return parts.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    long heapBytes() {
+        return parts.getOrDefault("heap", 0L);
+    }
+
+    public long sumBytes() {
+        return sum(parts);
+    }
+
+    public boolean fits() {
+        return sumBytes() <= ceilingBytes;
+    }
+
+    /// `sum=1010MiB ceiling=1024MiB heap=448MiB …`.
+    @Override
+    public String toString() {
+        return "sum=" + (sumBytes() + MIB - 1) / MIB + "MiB ceiling=" + ceilingBytes / MIB + "MiB "
+                + parts.entrySet().stream()
+                        .map(part -> part.getKey() + "=" + part.getValue() / MIB + "MiB")
+                        .collect(Collectors.joining(" "));
+    }
+}

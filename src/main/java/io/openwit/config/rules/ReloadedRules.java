@@ -1,0 +1,78 @@
+package io.openwit.config.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
+import io.openwit.config.rules.CutOffFile.Content;
+import io.openwit.gateway.RuleBook;
+import io.openwit.model.Clocks;
+import io.openwit.reload.MistakenFileException;
+import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// The rules for rows, from a configuration file that is watched for changes. All other keys of the file keep the values
+/// that they had at the start.
+public final class ReloadedRules {
+    private static final Logger LOG = Logger.getLogger(ReloadedRules.class.getName());
+
+    /// The configuration with which the node was started.
+    private final Config started;
+
+    /// The content whose rules are in force. Its text is empty until the file has been read here.
+    private Content inForce;
+
+    private ReloadedRules(Config started) {
+        this.started = started;
+        inForce = new Content("", started);
+    }
+
+    /// @param started the configuration with which the node was started
+    public static ReloadedFiles<RuleBook> open(Config started, Path file, Clocks clocks, Telemetry telemetry)
+            throws MistakenFileException {
+        return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), new ReloadedRules(started)::load, clocks, telemetry);
+    }
+
+    private RuleBook load(List<byte[]> contents, Optional<RuleBook> before) throws MistakenFileException {
+        Config changed;
+        try {
+            changed = started.withContent(contents.getFirst());
+        } catch (ConfigException e) {
+            throw new MistakenFileException(e.mistakes());
+        }
+        Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
+        checkComplete(content);
+        inForce = content;
+        SortedSet<String> others = started.differences(changed);
+        others.removeIf(name -> RuleSections.KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name)));
+        if (!others.isEmpty()) {
+            LOG.log(Level.WARNING, "changed keys take effect after a restart: {0}", String.join(", ", others));
+        }
+        RuleBook book = RuleSections.book(changed);
+        if (before.isPresent() && !book.hasRulesOf(before.get())) {
+            RuleSections.warnings(changed).forEach(LOG::warning);
+        }
+        return before.filter(book::hasRulesOf).orElse(book);
+    }
+
+    /// Refuses what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
+    private void checkComplete(Content changed) throws MistakenFileException {
+        Path file = started.file().orElseThrow();
+        if (inForce.config().fileHasKeys() && !changed.config().fileHasKeys()) {
+            throw new MistakenFileException(
+                    file + ": the file has no keys; to remove all rules, write `normalisation.drop: []`");
+        }
+        Optional<String> sign = CutOffFile.sign(inForce, changed);
+        if (sign.isPresent()) {
+            throw new MistakenFileException(file + ": the file seems to be cut off: " + sign.get()
+                    + "; if it is complete, end it with the line `" + CutOffFile.END + "`");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.openwit.config.rules;
+
+import static io.openwit.config.ConfigKeys.DROP;
+import static io.openwit.config.ConfigKeys.HASH;
+import static io.openwit.config.ConfigKeys.KEYS;
+import static io.openwit.config.ConfigKeys.NESTED;
+import static io.openwit.config.ConfigKeys.RENAME;
+import static io.openwit.config.ConfigKeys.SCHEMAS;
+import static io.openwit.config.ConfigKeys.SEMANTIC_CONVENTIONS;
+import static io.openwit.config.ConfigKeys.TYPE_CONFLICTS;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys.OnConflict;
+import io.openwit.config.RenameRules;
+import io.openwit.gateway.RuleBook;
+import io.openwit.gateway.StableNames;
+import io.openwit.otlp.Normalisation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Makes the gateway's rules for rows from the configuration.
+public final class RuleSections {
+    /// The keys that take effect when the file changes. All others need a restart.
+    static final Set<ConfigKey<?>> KEYS_OF_RULES =
+            Set.of(SCHEMAS, TYPE_CONFLICTS, DROP, HASH, NESTED, RENAME, SEMANTIC_CONVENTIONS, KEYS);
+
+    private RuleSections() {}
+
+    public static RuleBook book(Config config) {
+        List<String> drop = new ArrayList<>(config.get(DROP));
+        List<String> hash = new ArrayList<>(config.get(HASH));
+        Map<String, String> rename = new HashMap<>(config.all(RENAME));
+        if (config.get(SEMANTIC_CONVENTIONS)) {
+            addStableNames(drop, hash, rename);
+        }
+        return new RuleBook(
+                config.get(SCHEMAS),
+                config.get(TYPE_CONFLICTS) == OnConflict.REJECT,
+                new Normalisation(drop, hash, rename, config.get(KEYS), config.get(NESTED)));
+    }
+
+    /// Says what `drop` and `hash` leave in, unless the operator has decided that with `nested`.
+    static List<String> warnings(Config config) {
+        ConfigKey<List<String>> set = config.get(DROP).isEmpty() ? HASH : DROP;
+        if (config.get(set).isEmpty() || !config.where(NESTED).isEmpty()) {
+            return List.of();
+        }
+        return List.of(config.where(set) + "normalisation.nested is not set, so drop and hash leave in the keys inside"
+                + " nested values, inside arrays and inside a body that is a map: set it to true to reach them, or to"
+                + " false to keep them");
+    }
+
+    /// Adds the old names of the semantic conventions. What the operator wrote for a stable name applies to its old
+    /// names as well, and the reverse. Otherwise storage would keep the value that a client sends as `http.url`
+    /// although `url.full` is dropped.
+    private static void addStableNames(List<String> drop, List<String> hash, Map<String, String> rename) {
+        addOtherNames(drop);
+        addOtherNames(hash);
+        Map<String, String> written = Map.copyOf(rename);
+        StableNames.BY_OLD_NAME.forEach((old, stable) -> {
+            String name = written.getOrDefault(stable, stable);
+            if (!name.equals(old)) {
+                rename.putIfAbsent(old, name);
+            }
+        });
+    }
+
+    private static void addOtherNames(List<String> entries) {
+        StableNames.BY_OLD_NAME.forEach((old, stable) -> addIfListed(old, stable, entries));
+        StableNames.BY_OLD_NAME.forEach((old, stable) -> addIfListed(stable, old, entries));
+    }
+
+    private static void addIfListed(String name, String otherName, List<String> entries) {
+        if (RenameRules.matching(name, entries).isPresent() && RenameRules.matching(otherName, entries).isEmpty()) {
+            entries.add(otherName);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.openwit.config.rules;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import io.openwit.gateway.TokenFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks the tokens files that a configuration names.
+public final class TokenRules {
+    private TokenRules() {}
+
+    /// All mistakes in the tokens files that this node reads, one line each.
+    static List<String> mistakes(Config config) {
+        List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(ConfigKeys.INGEST_TOKENS));
+        if (config.get(ConfigKeys.AUTHENTICATION) || hasQuotas(config)) {
+            keys.add(ConfigKeys.TOKENS_FILE);
+        }
+        if (FlightEndpoints.isStorageInside(config)) {
+            keys.add(ConfigKeys.STORAGE_TOKENS);
+        }
+        List<String> mistakes = new ArrayList<>();
+        for (ConfigKey<Optional<Path>> key : keys) {
+            config.get(key).ifPresent(file -> TokenFile.mistakes(file, new TokensFileParser())
+                    .forEach(mistake -> mistakes.add(config.where(key) + key.name() + ": " + mistake)));
+        }
+        return mistakes;
+    }
+
+    /// Whether the tokens file of clients is read for its quotas. Without authentication it may be missing.
+    public static boolean hasQuotas(Config config) {
+        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway()
+                && config.get(ConfigKeys.TOKENS_FILE)
+                        .filter(file -> config.get(ConfigKeys.AUTHENTICATION) || Files.exists(file))
+                        .isPresent();
+    }
+}

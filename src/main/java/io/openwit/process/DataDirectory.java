@@ -1,0 +1,85 @@
+package io.openwit.process;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.openwit.disk.FileDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// The directory of one node. One process at a time can hold it. The lock belongs to the operating system, so it ends
+/// with the process, however the process ends.
+public final class DataDirectory implements AutoCloseable {
+    private static final String LOCK = "node.lock";
+    private static final int MAX_PID_CHARS = 20;
+
+    private final Path path;
+    private final FileChannel lock;
+
+    private DataDirectory(Path path, FileChannel lock) {
+        this.path = path;
+        this.lock = lock;
+    }
+
+    /// Creates the directory if it is missing, forces its name, and locks it.
+    ///
+    /// @throws CommandException another process holds the directory, or it cannot be written
+    public static DataDirectory open(Path directory) throws CommandException {
+        Path path = directory.toAbsolutePath().normalize();
+        try {
+            new FileDisk().createDirectories(path);
+            FileChannel file = FileChannel.open(path.resolve(LOCK), CREATE, READ, WRITE);
+            if (!taken(file)) {
+                String holder = holder(file);
+                file.close();
+                throw CommandException.usage("node.data_dir: " + path + " is in use by another process" + holder
+                        + ": each node needs a directory of its own");
+            }
+            file.truncate(0);
+            file.write(ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(US_ASCII)), 0);
+            return new DataDirectory(path, file);
+        } catch (AccessDeniedException e) {
+            throw CommandException.usage("node.data_dir: " + path + " cannot be written: permission denied", e);
+        } catch (IOException e) {
+            throw CommandException.usage("node.data_dir: " + path + " cannot be used: " + e, e);
+        }
+    }
+
+    private static boolean taken(FileChannel file) throws IOException {
+        try {
+            @Nullable FileLock held = file.tryLock();
+            return held != null;
+        } catch (OverlappingFileLockException e) {
+            return false;
+        }
+    }
+
+    private static String holder(FileChannel file) throws IOException {
+        ByteBuffer pid = ByteBuffer.allocate(MAX_PID_CHARS);
+        file.read(pid, 0);
+        String text = new String(pid.array(), 0, pid.position(), US_ASCII).strip();
+        return text.isEmpty() ? "" : " (pid " + text + ")";
+    }
+
+    /// A path below the directory.
+    public Path resolve(String name) {
+        return path.resolve(name);
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

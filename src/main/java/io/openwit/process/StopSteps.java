@@ -1,0 +1,38 @@
+package io.openwit.process;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// The steps that stop the started parts of a node, the last part first. Thread-safe.
+public final class StopSteps {
+    private static final Logger LOG = Logger.getLogger(StopSteps.class.getName());
+
+    private final Deque<Named> steps = new ArrayDeque<>();
+
+    @FunctionalInterface
+    public interface Step {
+        void run() throws IOException;
+    }
+
+    private record Named(String part, Step step) {}
+
+    /// Call this as soon as a part has started.
+    public synchronized void add(String part, Step step) {
+        steps.push(new Named(part, step));
+    }
+
+    /// Runs all steps once. A part that fails to stop is logged, and the others are stopped all the same.
+    public synchronized void run() {
+        while (!steps.isEmpty()) {
+            Named next = steps.pop();
+            try {
+                next.step().run();
+            } catch (IOException | RuntimeException e) {
+                LOG.log(Level.WARNING, "not stopped cleanly: part=" + next.part(), e);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.openwit.config.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MemoryPlanTest {
+    private static final long MIB = 1L << 20;
+    private static final List<String> INGEST = List.of(
+            "deployment.role=ingest",
+            "handoff.flight.endpoint=grpc://storage:9401",
+            "metastore.postgres.connection_string=postgresql://u:p@db/openwit");
+
+    @Test
+    void theDefaultsFitInEveryRole() throws ConfigException {
+        assertThat(plan(List.of())).matches(MemoryPlan::fits).extracting(MemoryPlan::ceilingBytes).isEqualTo(2048 * MIB);
+        assertThat(plan(INGEST)).matches(MemoryPlan::fits).extracting(MemoryPlan::ceilingBytes).isEqualTo(1024 * MIB);
+        assertThat(plan(List.of("deployment.role=gateway", "gateway.ingest_nodes=[a:1]"))).matches(MemoryPlan::fits);
+        assertThat(plan(List.of("deployment.role=storage"))).matches(MemoryPlan::fits);
+        assertThat(plan(List.of("handoff.flight.endpoint=grpc://storage:9401")))
+                .matches(MemoryPlan::fits)
+                .extracting(MemoryPlan::ceilingBytes)
+                .isEqualTo(1024 * MIB);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 8, 64})
+    void theLimitsThatAreNotWrittenFitInAnyCeiling(int gib) throws ConfigException {
+        assertThat(plan(List.of("memory.max_memory_gb=" + gib))).matches(MemoryPlan::fits);
+    }
+
+    @Test
+    void theDefaultFollowsTheContainer() throws ConfigException {
+        Config config = read(List.of());
+
+        assertThat(MemoryPlan.of(config, OptionalLong.of(6144 * MIB)))
+                .matches(MemoryPlan::fits)
+                .satisfies(plan -> assertThat(plan.ceilingBytes()).isEqualTo(6144 * MIB))
+                .satisfies(plan -> assertThat(plan.heapBytes()).isEqualTo(1344 * MIB));
+        assertThat(MemoryPlan.of(read(List.of("memory.max_memory_gb=2")), OptionalLong.of(6144 * MIB)).ceilingBytes())
+                .isEqualTo(2048 * MIB);
+    }
+
+    @Test
+    void theHeapHasRoomForTheRequestsThatMayWait() throws ConfigException {
+        MemoryPlan plan = plan(List.of("memory.max_memory_gb=4", "processing.buffer.max_size_bytes=1GiB"));
+
+        assertThat(plan.heapBytes()).isEqualTo(2560 * MIB);
+    }
+
+    @Test
+    void aHeapThatTheOperatorHasRaisedDoesNotShrinkTheDedupWindows() throws ConfigException {
+        MemoryPlan raised = MemoryPlan.of(read(List.of()), OptionalLong.empty(), 4096 * MIB);
+
+        assertThat(raised.dedupRows()).isEqualTo(plan(List.of()).dedupRows()).isEqualTo(1 << 23);
+        assertThat(raised.fits()).isFalse();
+    }
+
+    /// Such a configuration ran before, so it goes on running.
+    @Test
+    void limitsThatDoNotFitAreAWarningInAConfigurationOfTheFirstRelease() throws ConfigException {
+        Config config = read(List.of("memory.max_memory_gb=1", "processing.dedup.max_entries=8388608"));
+
+        assertThat(ConfigRules.warnings(config, Instant.now()))
+                .singleElement()
+                .asString()
+                .startsWith("--set: memory.max_memory_gb: the limits of this configuration do not fit: sum=")
+                .contains("dedup=");
+    }
+
+    @Test
+    void limitsThatDoNotFitAreAMistakeInANewerConfiguration() {
+        assertThatThrownBy(() -> read(List.of(
+                        "memory.max_memory_gb=1",
+                        "processing.dedup.max_entries=8388608",
+                        "handoff.flight.compression=none")))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("the limits of this configuration do not fit");
+    }
+
+    private static MemoryPlan plan(List<String> sets) throws ConfigException {
+        return MemoryPlan.of(read(sets), OptionalLong.empty());
+    }
+
+    private static Config read(List<String> sets) throws ConfigException {
+        return ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+    }
+}

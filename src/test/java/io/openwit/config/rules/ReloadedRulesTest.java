@@ -1,0 +1,215 @@
+package io.openwit.config.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.config.Config;
+import io.openwit.gateway.RuleBook;
+import io.openwit.model.Clocks;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.otlp.RowRules;
+import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReloadedRulesTest {
+    private static final TenantId ACME = new TenantId("acme");
+
+    @TempDir
+    private Path directory;
+
+    private final ManualClocks clocks = new ManualClocks();
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private Path file;
+    private ReloadedFiles<RuleBook> rules;
+
+    private static final class ManualClocks implements Clocks {
+        private long nanos;
+
+        @Override
+        public long wallNanos() {
+            return nanos;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return nanos;
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        file = directory.resolve("openwit.yaml");
+        Files.writeString(file, "normalisation.drop: [a]\nadmin.port: 1\n");
+        Config config = ConfigRules.read(
+                Optional.of(file), List.of("normalisation.hash=h"), Optional.empty(), _ -> null);
+        rules = ReloadedRules.open(config, file, clocks, telemetry);
+    }
+
+    private RowRules current() {
+        return rules.current().of(ACME, Signal.LOGS);
+    }
+
+    /// Changes the file, and lets the node look at it twice: it waits until the file stays the same.
+    private void change(String yaml) throws IOException {
+        Files.writeString(file, yaml);
+        for (int look = 0; look < 2; look++) {
+            clocks.nanos += ReloadedFiles.CHECK_NANOS;
+            rules.step();
+        }
+    }
+
+    @Test
+    void changedRulesTakeEffectWithoutARestart() throws Exception {
+        assertThat(current().normalisation().drop()).containsExactly("a");
+
+        change("normalisation.drop: [a, b]\nadmin.port: 1\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+        assertThat(current().normalisation().hash()).as("set on the command line").containsExactly("h");
+    }
+
+    @Test
+    void aFileWithAnyMistakeLeavesTheOldRulesInForceAndRaisesAnAlarm() throws Exception {
+        RowRules before = current();
+
+        change("normalisation.drop: [a, b]\nadmin.prot: 1\n");
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .startsWith(file + ":2: unknown key admin.prot")
+                .endsWith("what was read before stays in force");
+
+        change("normalisation.drop: [a, b, c]\nadmin.port: 1\n");
+
+        assertThat(current().normalisation().drop()).hasSize(3);
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\n \n", "# written by the deployment\n", "---\n", "{}", "normalisation:\n"})
+    void aFileWithoutKeysLeavesTheOldRulesInForceAndRaisesAnAlarm(String emptied) throws Exception {
+        RowRules before = current();
+
+        change(emptied);
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file has no keys");
+
+        change("normalisation.drop: []\n");
+
+        assertThat(current().normalisation().drop()).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileThatIsCutOffAtAnyByteLetsNoSecretThrough() throws Exception {
+        String whole = """
+                archive.enabled: false
+                normalisation:
+                  drop:
+                    - a
+                    - password # of the shop
+                  nested: true
+                admin.port: 9600 # the default
+                """;
+        change(whole);
+        RowRules before = current();
+
+        for (int length = 0; length < whole.length(); length++) {
+            change(whole.substring(0, length));
+
+            assertThat(current()).as(whole.substring(0, length)).isSameAs(before);
+            change(whole);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"normalisation.drop:\n", "admin.port: 2\nnormalisation: # rules\n\n", "admin.port: 1"})
+    void aFileThatSeemsCutOffRaisesAnAlarmUntilItHasTheEndOfADocument(String cut) throws Exception {
+        change(cut);
+
+        assertThat(current().normalisation().drop()).containsExactly("a");
+        assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file seems to be cut off");
+
+        change(cut + "\n...\n");
+
+        assertThat(current().normalisation().drop()).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileWithTheEndOfADocumentHasToKeepIt() throws Exception {
+        change("normalisation.drop:\n- a\n- b\n...\n");
+
+        change("normalisation.drop:\n- a\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin.port: 1\n", "admin.port: 1\nnormalisation.drop:\n- a\n", "normalisation.drop: [a]"})
+    void anOperatorCanDeleteTheLastRules(String edited) throws Exception {
+        change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
+
+        change(edited);
+
+        assertThat(current().normalisation().drop()).doesNotContain("b");
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aFileThatIsGoneLeavesTheOldRulesInForceAndRaisesAnAlarm() throws Exception {
+        RowRules before = current();
+
+        Files.delete(file);
+        clocks.nanos += ReloadedFiles.CHECK_NANOS;
+        rules.step();
+
+        assertThat(current()).isSameAs(before);
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("does not exist");
+    }
+
+    @Test
+    void theRulesStayTheSameObjectsIfOnlyOtherKeysChangeAndTheLogNamesThose() throws Exception {
+        RowRules before = current();
+        List<String> lines = new ArrayList<>();
+        Handler handler = new Handler() {
+            @Override
+            public void publish(LogRecord line) {
+                lines.add(new SimpleFormatter().formatMessage(line));
+            }
+
+            @Override
+            public void flush() {}
+
+            @Override
+            public void close() {}
+        };
+        Logger log = Logger.getLogger(ReloadedRules.class.getName());
+        log.addHandler(handler);
+        try {
+            change("normalisation.drop: [a]\nadmin.port: 2\narchive.enabled: false\n");
+        } finally {
+            log.removeHandler(handler);
+        }
+
+        assertThat(current()).isSameAs(before);
+        assertThat(lines).containsExactly("changed keys take effect after a restart: admin.port, archive.enabled");
+    }
+}
