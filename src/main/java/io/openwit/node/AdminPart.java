@@ -4,6 +4,9 @@ import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminConfig;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.NodeStatus;
+import io.openwit.admin.api.Credentials;
+import io.openwit.admin.api.RefusedInput;
+import io.openwit.admin.api.SchemaPage;
 import io.openwit.config.ConfigKeys;
 import io.openwit.gateway.Tokens;
 import io.openwit.model.MemberState;
@@ -36,8 +39,8 @@ final class AdminPart {
         AdminApi api = new AdminApi(
                 () -> status(wiring, cluster),
                 (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
-                ingest.map(IngestPart::metadata),
-                Optional.ofNullable(parts.storage().get()).map(part -> part::query),
+                ingest.map(part -> part.metadata().pages()),
+                Optional.ofNullable(parts.storage().get()).map(StoragePart::queries),
                 letters,
                 () -> Optional.ofNullable(parts.kafka().get()).flatMap(KafkaDoor::page),
                 () -> Optional.ofNullable(parts.gateway().get()).map(part -> new SchemaPage(part.gateway().schemas())),

@@ -1,15 +1,16 @@
 package io.openwit.node;
 
+import io.openwit.admin.api.RefusedBatches;
 import io.openwit.config.ConfigKeys;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.disk.Disk;
+import io.openwit.handoff.BatchDestinations;
 import io.openwit.handoff.Destination;
 import io.openwit.handoff.EpochNotice;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.SetAside;
 import io.openwit.handoff.StorageInside;
-import io.openwit.handoff.BatchDestinations;
 import io.openwit.ingest.IngestNode;
 import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.BatchId;
@@ -55,7 +56,7 @@ final class HandoffPart {
     private final ExecutorService letterWriter =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().name("dead-letter-writer").daemon(true).factory());
 
-    private final List<Way> ways = new ArrayList<>();
+    private final List<Sender> senders = new ArrayList<>();
 
     /// The endpoints that batches go to.
     ///
@@ -64,7 +65,7 @@ final class HandoffPart {
     record Target(List<Destination> endpoints, Optional<Path> tokenFile, Optional<StorageInside> inside) {}
 
     /// One endpoint with its follower and handoff.
-    private record Way(Destination to, Follower follower, Handoff handoff) {}
+    private record Sender(Destination to, Follower follower, Handoff handoff) {}
 
     /// Opens the followers. Nothing is sent before [#start].
     ///
@@ -74,7 +75,15 @@ final class HandoffPart {
         this.node = node;
         this.target = target;
         destinations = BatchDestinations.open(disk, directory, node.log(), target.endpoints());
-        letters = new RefusedBatches(wiring, disk, letter -> config(endpointOf(letter)), this::setAside);
+        letters = new RefusedBatches(
+                wiring.config(),
+                disk,
+                wiring.deadLetters(),
+                letter -> config(endpointOf(letter)),
+                this::setAside,
+                wiring.clocks(),
+                wiring.telemetry(),
+                wiring.loops());
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 LOG.warning("batches still go to an endpoint that is not configured: endpoint=" + to
@@ -93,7 +102,7 @@ final class HandoffPart {
                     wiring.clocks(),
                     new SplittableRandom(wiring.random().nextLong()),
                     wiring.telemetry());
-            ways.add(new Way(to, follower, handoff));
+            senders.add(new Sender(to, follower, handoff));
         }
     }
 
@@ -150,23 +159,23 @@ final class HandoffPart {
 
     /// Asks one handoff after the other, because only one of them has the batch.
     private SetAside setAside(BatchId batch, Predicate<TenantId> maySetAside) throws IOException, InterruptedException {
-        for (Way way : ways) {
+        for (Sender sender : senders) {
             try {
-                SetAside result = way.handoff.setAside(batch, maySetAside).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);
+                SetAside result = sender.handoff.setAside(batch, maySetAside).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);
                 if (!(result instanceof SetAside.NotWaiting)) {
                     return result;
                 }
             } catch (ExecutionException | TimeoutException e) {
-                throw new IOException("the handoff to " + way.to + " does not answer: see its alarms", e);
+                throw new IOException("the handoff to " + sender.to + " does not answer: see its alarms", e);
             }
         }
         return new SetAside.NotWaiting();
     }
 
     void start() {
-        for (Way way : ways) {
-            wiring.virtualThreads().execute(new EpochNotice(config(way.to), node.node(), node.epoch()));
-            wiring.loops().start(way.to.follower(), way.handoff);
+        for (Sender sender : senders) {
+            wiring.virtualThreads().execute(new EpochNotice(config(sender.to), node.node(), node.epoch()));
+            wiring.loops().start(sender.to.follower(), sender.handoff);
         }
         letters.start();
     }
@@ -174,8 +183,8 @@ final class HandoffPart {
     /// @return whether all threads have ended
     boolean stop(Duration limit) {
         boolean ended = letters.stop(limit);
-        for (Way way : ways) {
-            ended &= wiring.loops().stop(way.to.follower(), limit);
+        for (Sender sender : senders) {
+            ended &= wiring.loops().stop(sender.to.follower(), limit);
         }
         letterWriter.shutdown();
         return ended & awaitLetters(limit);
@@ -192,8 +201,8 @@ final class HandoffPart {
 
     /// Closes the handoffs. Call this when all threads have ended.
     void close() throws IOException {
-        for (Way way : ways) {
-            way.handoff.close();
+        for (Sender sender : senders) {
+            sender.handoff.close();
         }
     }
 
@@ -202,15 +211,15 @@ final class HandoffPart {
     }
 
     List<Follower> followers() {
-        return ways.stream().map(Way::follower).toList();
+        return senders.stream().map(Sender::follower).toList();
     }
 
     /// The positions up to which each endpoint was sent batches, and has answered them.
     List<WatchedPosition> watched() {
         List<WatchedPosition> watched = new ArrayList<>();
-        for (Way way : ways) {
-            watched.add(new WatchedPosition(way.to.follower(), way.handoff::storedBytes));
-            watched.add(new WatchedPosition(WatchedPosition.sent(way.to.follower()), way.handoff::sentBytes));
+        for (Sender sender : senders) {
+            watched.add(new WatchedPosition(sender.to.follower(), sender.handoff::storedBytes));
+            watched.add(new WatchedPosition(WatchedPosition.sent(sender.to.follower()), sender.handoff::sentBytes));
         }
         return watched;
     }

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.admin.api.RefusedBatches;
 import io.openwit.archive.Archive;
 import io.openwit.archive.ArchiveConfig;
 import io.openwit.archive.ArchiveIndex;
@@ -11,13 +12,12 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskError;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.PacedScrub;
-import io.openwit.disk.UnreadableSectorException;
 import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
+import io.openwit.ingest.WalOpening;
 import io.openwit.metastore.Metastore;
 import io.openwit.metastore.NodeStart;
 import io.openwit.metastore.WatchedPosition;
-import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
 import io.openwit.process.AccessWatch;
@@ -28,7 +28,6 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
 import io.openwit.wal.Wal;
-import io.openwit.wal.WalFullException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,13 +60,6 @@ final class IngestPart {
 
     /// The pause between two questions to an endpoint that takes this process for one that was replaced.
     private static final long ASK_STORAGE_NANOS = 1_000_000_000L;
-
-    /// Pause between two tries to open a WAL that has no room.
-    private static final long RETRY_MILLIS = 1_000;
-
-    /// Limits how long a start waits for one unreadable place on the disk, in units of [LostSectors#PATIENCE_NANOS]. A
-    /// place that stays unreadable for longer is not lost: the whole volume is away.
-    private static final int MAX_PATIENCES = 4;
 
     private final Wiring wiring;
     private final Disk disk;
@@ -108,10 +100,10 @@ final class IngestPart {
         IngestNode node;
         try {
             Disk ofLog = new LostSectors(disk, config.logDirectory(), wiring.clocks());
-            Wal log = patiently(wiring.clocks(), () -> IngestNode.openLog(
+            Wal log = WalOpening.retry(wiring.clocks(), () -> IngestNode.openLog(
                     config, ofLog, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
             try {
-                node = patiently(wiring.clocks(), () -> IngestNode.over(
+                node = WalOpening.retry(wiring.clocks(), () -> IngestNode.over(
                         log, config, ofLog, wiring.clocks(), wiring.random(), wiring.telemetry(), onPoison));
             } catch (IOException | RuntimeException | InterruptedException e) {
                 log.close();
@@ -124,40 +116,6 @@ final class IngestPart {
             throw e;
         }
         return new IngestPart(wiring, disk, metadata, node, hasLog, target, gateways);
-    }
-
-    private interface Opening<T> {
-        T open() throws IOException;
-    }
-
-    /// Opens the WAL, and waits if the disk is not ready. If the volume has no room for the first segment, it waits as
-    /// long as it takes, so that freeing room is all that the operator has to do. If a place cannot be read, it waits
-    /// until it is known whether the place is lost.
-    private static <T> T patiently(Clocks clocks, Opening<T> opening) throws IOException, InterruptedException {
-        long began = clocks.monotonicNanos();
-        String unreadable = "";
-        String said = "";
-        while (true) {
-            String why;
-            try {
-                return opening.open();
-            } catch (WalFullException e) {
-                why = "the node waits for room: " + e.getMessage();
-            } catch (UnreadableSectorException e) {
-                if (!e.place().equals(unreadable)) {
-                    unreadable = e.place();
-                    began = clocks.monotonicNanos();
-                } else if (clocks.monotonicNanos() - began > MAX_PATIENCES * LostSectors.PATIENCE_NANOS) {
-                    throw e;
-                }
-                why = "the node waits for its disk: " + e.getMessage();
-            }
-            if (!why.equals(said)) {
-                LOG.warning(why);
-                said = why;
-            }
-            TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-        }
     }
 
     private static IngestConfig config(Wiring wiring) throws IOException {

@@ -1,7 +1,7 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi.BatchPage;
 import io.openwit.admin.AdminApi.KafkaPage;
+import io.openwit.admin.api.KafkaPages;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigKeys.OffsetReset;
 import io.openwit.config.rules.KafkaRules;
@@ -12,16 +12,12 @@ import io.openwit.source.kafka.KafkaClient;
 import io.openwit.source.kafka.KafkaConfig;
 import io.openwit.source.kafka.KafkaFailure;
 import io.openwit.source.kafka.KafkaSource;
-import io.openwit.source.kafka.KafkaStatus;
-import io.openwit.source.kafka.PartitionStatus;
 import io.openwit.source.kafka.TopicRule;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
 /// The Kafka door of this process.
 public final class KafkaPart {
@@ -64,37 +60,8 @@ public final class KafkaPart {
         wiring.loops().start(LOOP, source);
     }
 
-    /// The status of the Kafka door, for the admin address.
     KafkaPage page() {
-        KafkaStatus status = source.status();
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("client", status.client());
-        fields.put("brokers", wiring.get(ConfigKeys.KAFKA_BROKERS).orElseThrow());
-        fields.put("group", wiring.get(ConfigKeys.KAFKA_GROUP_ID));
-        String reading = status.partitions().isEmpty() ? "waiting" : "reading";
-        fields.put("state", status.failure() != null ? "failing" : reading);
-        fields.put("failure", status.failure());
-        return new KafkaPage(fields, status.partitions().stream().map(KafkaPart::page).toList());
-    }
-
-    private static BatchPage page(PartitionStatus partition) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("topic", partition.partition().topic());
-        fields.put("partition", partition.partition().number());
-        fields.put("rule", partition.rule());
-        fields.put("position", known(partition.position()));
-        fields.put("committed", known(partition.committed()));
-        fields.put("end", partition.end().isPresent() ? partition.end().getAsLong() : null);
-        fields.put("lag", partition.end().isPresent() && partition.committed() >= 0
-                ? Math.max(0, partition.end().getAsLong() - partition.committed())
-                : null);
-        fields.put("paused_since", partition.pause().map(pause -> pause.since().toString()).orElse(null));
-        fields.put("paused_why", partition.pause().map(PartitionStatus.Pause::why).orElse(null));
-        return new BatchPage(partition.tenant().orElse(null), fields);
-    }
-
-    private static @Nullable Long known(long offset) {
-        return offset < 0 ? null : offset;
+        return KafkaPages.of(wiring.config(), source.status());
     }
 
     /// Settles the records in flight and leaves the group. If the client does not end in time, the node ends without

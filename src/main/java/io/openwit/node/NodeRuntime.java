@@ -1,6 +1,9 @@
 package io.openwit.node;
 
 import io.openwit.admin.AdminServer;
+import io.openwit.admin.api.AuditFile;
+import io.openwit.admin.api.Credentials;
+import io.openwit.admin.api.RefusedInput;
 import io.openwit.columnar.CompressionCodecs;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
@@ -130,7 +133,8 @@ public final class NodeRuntime {
     }
 
     private void start(Wiring wiring) throws CommandException, IOException, InterruptedException {
-        Credentials credentials = new Credentials(wiring);
+        Credentials credentials = new Credentials(
+                config, wiring.directory().path(), wiring.clocks(), wiring.random(), wiring.telemetry(), wiring.loops());
         Optional<Tokens> clients = credentials.ofClients();
         Supplier<Map<TenantId, Quota>> quotas = credentials.quotas();
         Predicate<String> gateways = credentials.ofGateways();
@@ -163,7 +167,7 @@ public final class NodeRuntime {
         Optional<MetadataPart> postgres = metadata.isPresent() ? Optional.of(metadata.get().await()) : Optional.empty();
         joined.follow(postgres);
         stops.add("drain", joined::stopFollowing);
-        RefusedInput refused = wiring.role().hasGateway() ? new RefusedInput(wiring) : null;
+        RefusedInput refused = wiring.role().hasGateway() ? new RefusedInput(config, wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.loops()) : null;
         AdminServer admin =
                 AdminPart.server(wiring, credentials, clients, Optional.ofNullable(refused), joined, parts);
         // The admin address is closed after the gateway, so that the draining of requests can be watched.
@@ -176,7 +180,7 @@ public final class NodeRuntime {
             return admin.port();
         });
         if (refused != null) {
-            stops.add("refused input", refused::stop);
+            stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
             IngestPart own = ingest;
             GatewayPart part = own == null
                     ? GatewayPart.remote(wiring, clients, quotas, refused, joined.members())

@@ -1,12 +1,6 @@
 package io.openwit.node;
 
-import static io.openwit.storage.QueryFailedException.Reason.BUSY;
-import static io.openwit.storage.QueryFailedException.Reason.FAILED;
-import static io.openwit.storage.QueryFailedException.Reason.TOO_LARGE;
-
-import io.openwit.admin.AdminApi.Format;
-import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.admin.QueryRefusedException;
+import io.openwit.admin.api.SqlAnswers;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.handoff.FlightEndpoint;
@@ -16,23 +10,14 @@ import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
 import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
-import io.openwit.storage.QueryCsv;
-import io.openwit.storage.QueryFailedException;
-import io.openwit.storage.QueryJson;
-import io.openwit.storage.QueryTable;
-import io.openwit.storage.RowSink;
 import io.openwit.storage.StorageConfig;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.Visible;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
 final class StoragePart {
@@ -107,55 +92,8 @@ final class StoragePart {
                 wiring.tls().door(ConfigKeys.STORAGE_TLS).isPresent());
     }
 
-    /// Runs a query for the admin address.
-    void query(String sql, Viewer viewer, Format format, Appendable out, Consumer<String> warnings)
-            throws QueryRefusedException, IOException {
-        Visible visible = viewer.tenant().map(Visible::only).orElse(Visible.ALL);
-        try {
-            switch (format) {
-                case JSON -> {
-                    QueryJson rows = new QueryJson(out);
-                    storage.sql().query(sql, visible, new Warned(rows, warnings));
-                    rows.finish();
-                }
-                case CSV -> storage.sql().query(sql, visible, new Warned(new QueryCsv(out), warnings));
-                case TABLE -> {
-                    QueryTable rows = new QueryTable(out);
-                    storage.sql().query(sql, visible, new Warned(rows, warnings));
-                    rows.finish();
-                }
-            }
-        } catch (QueryFailedException e) {
-            throw new QueryRefusedException(kind(e), String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    /// Passes a result to its format, and a warning to the caller.
-    private record Warned(RowSink rows, Consumer<String> warnings) implements RowSink {
-        @Override
-        public void warning(String text) {
-            warnings.accept(text);
-        }
-
-        @Override
-        public void columns(List<Column> columns) throws IOException {
-            rows.columns(columns);
-        }
-
-        @Override
-        public void row(List<@Nullable Object> values) throws IOException {
-            rows.row(values);
-        }
-    }
-
-    private static QueryRefusedException.Kind kind(QueryFailedException e) {
-        return switch (e.reason()) {
-            case INVALID -> QueryRefusedException.Kind.INVALID;
-            case FORBIDDEN -> QueryRefusedException.Kind.FORBIDDEN;
-            case TOO_LARGE -> QueryRefusedException.Kind.TOO_LARGE;
-            case BUSY -> QueryRefusedException.Kind.BUSY;
-            case FAILED -> QueryRefusedException.Kind.FAILED;
-        };
+    SqlAnswers queries() {
+        return new SqlAnswers(storage.sql());
     }
 
     /// Closes the door, ends the threads, and closes the files.

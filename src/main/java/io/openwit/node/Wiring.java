@@ -9,6 +9,7 @@ import io.openwit.model.Clocks;
 import io.openwit.process.DataDirectory;
 import io.openwit.process.Loops;
 import io.openwit.telemetry.Telemetry;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -38,6 +39,10 @@ record Wiring(
 
     Role role() {
         return config.get(ConfigKeys.DEPLOYMENT_ROLE);
+    }
+
+    Path deadLetters() {
+        return directory.resolve("deadletter");
     }
 
     /// Limits the time of each stage of the stop.

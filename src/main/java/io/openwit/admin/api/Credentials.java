@@ -1,8 +1,9 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.TlsRules;
@@ -11,11 +12,14 @@ import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.Quota;
 import io.openwit.gateway.TokenFile;
 import io.openwit.gateway.Tokens;
+import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
 import io.openwit.process.CommandException;
+import io.openwit.process.Loops;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,27 +33,41 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the tokens at the doors of this node. Each tokens file is read once, and a loop watches it for changes.
-final class Credentials {
+public final class Credentials {
     private static final String BEARER = "Bearer ";
     private static final int TOKEN_BYTES = 32;
     private static final String OWN_TOKEN_FILE = "handoff.token";
 
-    private final Wiring wiring;
+    private final Config config;
+    private final Path directory;
+    private final Clocks clocks;
+    private final RandomGenerator random;
+    private final Telemetry telemetry;
+    private final Loops loops;
     private final Map<Path, TokenFile> files = new HashMap<>();
 
-    Credentials(Wiring wiring) {
-        this.wiring = wiring;
+    /// @param directory the data directory of the node
+    /// @param random unpredictable
+    public Credentials(
+            Config config, Path directory, Clocks clocks, RandomGenerator random, Telemetry telemetry, Loops loops) {
+        this.config = config;
+        this.directory = directory;
+        this.clocks = clocks;
+        this.random = random;
+        this.telemetry = telemetry;
+        this.loops = loops;
     }
 
     /// The tokens of clients; empty if authentication is off, or if this role has no clients.
     ///
     /// @throws CommandException the tokens file has a mistake
-    Optional<Tokens> ofClients() throws CommandException {
-        Optional<Path> file = wiring.get(ConfigKeys.TOKENS_FILE);
-        return wiring.get(ConfigKeys.AUTHENTICATION) && file.isPresent()
+    public Optional<Tokens> ofClients() throws CommandException {
+        Optional<Path> file = config.get(ConfigKeys.TOKENS_FILE);
+        return config.get(ConfigKeys.AUTHENTICATION) && file.isPresent()
                 ? Optional.of(watch(ConfigKeys.TOKENS_FILE, file.get()))
                 : Optional.empty();
     }
@@ -57,9 +75,9 @@ final class Credentials {
     /// The quotas of tenants, which apply without authentication, too.
     ///
     /// @throws CommandException the tokens file has a mistake
-    Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
-        return TokenRules.hasQuotas(wiring.config())
-                ? watch(ConfigKeys.TOKENS_FILE, wiring.get(ConfigKeys.TOKENS_FILE).orElseThrow())::quotas
+    public Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
+        return TokenRules.hasQuotas(config)
+                ? watch(ConfigKeys.TOKENS_FILE, config.get(ConfigKeys.TOKENS_FILE).orElseThrow())::quotas
                 : Map::of;
     }
 
@@ -67,14 +85,14 @@ final class Credentials {
     /// for gateways, it refuses every gateway.
     ///
     /// @throws CommandException the tokens file has a mistake
-    Predicate<String> ofGateways() throws CommandException {
-        Optional<Path> file = wiring.get(ConfigKeys.INGEST_TOKENS);
+    public Predicate<String> ofGateways() throws CommandException {
+        Optional<Path> file = config.get(ConfigKeys.INGEST_TOKENS);
         if (file.isPresent()) {
             Tokens tokens = watch(ConfigKeys.INGEST_TOKENS, file.get());
             return presented -> tokens.find(presented).isPresent();
         }
-        boolean anybody = !wiring.get(ConfigKeys.AUTHENTICATION)
-                && !TlsRules.takesCertificates(wiring.config(), ConfigKeys.INGEST_TLS);
+        boolean anybody = !config.get(ConfigKeys.AUTHENTICATION)
+                && !TlsRules.takesCertificates(config, ConfigKeys.INGEST_TLS);
         return _ -> anybody;
     }
 
@@ -82,10 +100,10 @@ final class Credentials {
     ///
     /// @param own the token of [#drawOwn]
     /// @throws CommandException the tokens file has a mistake
-    Optional<Predicate<String>> ofSenders(Optional<String> own) throws CommandException {
-        Optional<Path> file = wiring.get(ConfigKeys.STORAGE_TOKENS);
+    public Optional<Predicate<String>> ofSenders(Optional<String> own) throws CommandException {
+        Optional<Path> file = config.get(ConfigKeys.STORAGE_TOKENS);
         if (file.isEmpty() && own.isEmpty()) {
-            return TlsRules.takesCertificates(wiring.config(), ConfigKeys.STORAGE_TLS)
+            return TlsRules.takesCertificates(config, ConfigKeys.STORAGE_TLS)
                     ? Optional.of(_ -> false)
                     : Optional.empty();
         }
@@ -102,19 +120,19 @@ final class Credentials {
 
     /// Draws a token with which an operator can restore batches to the storage of this process. Each start draws a new
     /// one. Empty if the storage requires no token.
-    Optional<String> drawOwn() {
-        if (!wiring.get(ConfigKeys.AUTHENTICATION) && wiring.get(ConfigKeys.STORAGE_TOKENS).isEmpty()
-                && !TlsRules.takesCertificates(wiring.config(), ConfigKeys.STORAGE_TLS)) {
+    public Optional<String> drawOwn() {
+        if (!config.get(ConfigKeys.AUTHENTICATION) && config.get(ConfigKeys.STORAGE_TOKENS).isEmpty()
+                && !TlsRules.takesCertificates(config, ConfigKeys.STORAGE_TLS)) {
             return Optional.empty();
         }
         byte[] secret = new byte[TOKEN_BYTES];
-        wiring.random().nextBytes(secret);
+        random.nextBytes(secret);
         return Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
     }
 
     /// Writes the token to the file that the operator names. Only the user of this process can read that file.
-    Path writeOwn(String token) throws IOException {
-        Path file = wiring.directory().resolve(OWN_TOKEN_FILE);
+    public Path writeOwn(String token) throws IOException {
+        Path file = directory.resolve(OWN_TOKEN_FILE);
         Files.deleteIfExists(file);
         Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         return Files.writeString(file, token);
@@ -123,20 +141,20 @@ final class Credentials {
     /// The token that `/metrics` asks for; empty if it needs none.
     ///
     /// @throws CommandException the file cannot be read or is empty
-    Optional<Supplier<String>> ofScrapers() throws CommandException {
+    public Optional<Supplier<String>> ofScrapers() throws CommandException {
         return token(ConfigKeys.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE);
     }
 
     /// The token of operators; empty if there is none.
     ///
     /// @throws CommandException the file cannot be read or is empty
-    Optional<Supplier<String>> ofOperators() throws CommandException {
+    public Optional<Supplier<String>> ofOperators() throws CommandException {
         return token(ConfigKeys.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
     }
 
     private Optional<Supplier<String>> token(ConfigKey<Optional<Path>> key, String loop, Alarm alarm)
             throws CommandException {
-        Optional<Path> file = wiring.get(key);
+        Optional<Path> file = config.get(key);
         if (file.isEmpty()) {
             return Optional.empty();
         }
@@ -151,9 +169,9 @@ final class Credentials {
                         }
                         return text;
                     },
-                    wiring.clocks(),
-                    wiring.telemetry());
-            wiring.loops().start(loop, token);
+                    clocks,
+                    telemetry);
+            loops.start(loop, token);
             return Optional.of(token::current);
         } catch (MistakenFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
@@ -166,17 +184,17 @@ final class Credentials {
     /// @param certificateName common name of the caller's certificate; empty if it has none
     /// @param header returns the value of a header, or null if there is none
     /// @return empty if a token or a certificate is needed
-    Optional<Viewer> viewer(
+    public Optional<Viewer> viewer(
             Optional<Tokens> clients,
             Optional<Supplier<String>> operators,
             Optional<String> certificateName,
             Function<String, @Nullable String> header) {
         if (clients.isEmpty()) {
             boolean isKnown = certificateName.isPresent()
-                    || !TlsRules.takesCertificates(wiring.config(), ConfigKeys.ADMIN_TLS);
+                    || !TlsRules.takesCertificates(config, ConfigKeys.ADMIN_TLS);
             return isKnown ? Optional.of(Viewer.EVERYTHING) : Optional.empty();
         }
-        String tokenHeader = wiring.get(ConfigKeys.TOKEN_HEADER);
+        String tokenHeader = config.get(ConfigKeys.TOKEN_HEADER);
         String authorization = header.apply("Authorization");
         String presented = authorization != null && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
                 ? authorization.substring(BEARER.length())
@@ -198,9 +216,9 @@ final class Credentials {
         }
         try {
             TokenFile opened =
-                    TokenFile.open(file, new TokensFileParser(), wiring.clocks(), wiring.telemetry());
+                    TokenFile.open(file, new TokensFileParser(), clocks, telemetry);
             files.put(file, opened);
-            wiring.loops().start("tokens-" + files.size(), opened.watcher());
+            loops.start("tokens-" + files.size(), opened.watcher());
             return opened;
         } catch (MistakenFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);

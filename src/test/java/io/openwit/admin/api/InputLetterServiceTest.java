@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,20 +31,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Uses a real gateway and a fake ingest node.
-class InputDeskTest {
+class InputLetterServiceTest {
     @TempDir
     private Path directory;
 
     private final DoorFixture door = new DoorFixture();
     private InputLetters letters;
-    private InputDesk desk;
+    private InputLetterService service;
 
     @BeforeEach
     void open() throws IOException {
         letters = new InputLetters(new FileDisk(), directory, Kind.RECORDS, 1 << 20, door.telemetry);
         InputRedrive redrive = new InputRedrive(List.of(new TopicRule("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
         redrive.through(door.gateway);
-        desk = new InputDesk(letters, redrive);
+        service = new InputLetterService(letters, redrive);
     }
 
     @AfterEach
@@ -69,25 +69,25 @@ class InputDeskTest {
         keep(0, "not an OTLP request", "{\"level\":\"info\",\"message\":\"x\"}");
         keep(1, "not an OTLP request", "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{}]}]}]}");
 
-        Redriven redriven = desk.redrive(List.of(), Viewer.EVERYTHING);
+        Redriven redriven = service.redrive(List.of(), Viewer.EVERYTHING);
 
         assertThat(redriven.reasons()).singleElement().asString().contains("the record has no logs");
-        assertThat(desk.newest(Viewer.EVERYTHING, 10)).singleElement().extracting(fields -> fields.get("offset")).isEqualTo(0L);
+        assertThat(service.newest(Viewer.EVERYTHING, 10)).singleElement().extracting(fields -> fields.get("offset")).isEqualTo(0L);
         assertThat(door.rows()).isEqualTo(1);
     }
 
     @Test
     void aRecordThatWasTooLargeToBeKeptIsShownAndStays() throws Exception {
         keep(0, "poison (the value of 9999999 bytes is too large to keep)", null);
-        String id = String.valueOf(desk.newest(Viewer.EVERYTHING, 1).getFirst().get("id"));
+        String id = String.valueOf(service.newest(Viewer.EVERYTHING, 1).getFirst().get("id"));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
-        desk.show(id, shown);
-        Redriven redriven = desk.redrive(List.of(id), Viewer.EVERYTHING);
+        service.show(id, shown);
+        Redriven redriven = service.redrive(List.of(id), Viewer.EVERYTHING);
 
         assertThat(shown.toString(UTF_8)).contains("too large to keep", "\"value\":null");
         assertThat(redriven.reasons()).singleElement().asString().contains("too large to keep");
-        assertThat(desk.has(id, Viewer.EVERYTHING)).isTrue();
+        assertThat(service.has(id, Viewer.EVERYTHING)).isTrue();
     }
 
     /// A control character takes six bytes in JSON.
@@ -102,7 +102,7 @@ class InputDeskTest {
         letters.keep(new InputLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null, payload));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
-        new InputDesk(letters, new InputRedrive(List.of())).show("rows-1-0", shown);
+        new InputLetterService(letters, new InputRedrive(List.of())).show("rows-1-0", shown);
 
         assertThat(shown.size()).isLessThan(5 << 20);
         assertThat(shown.toString(UTF_8).substring(0, 300)).contains("\"value_base64\":");

@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

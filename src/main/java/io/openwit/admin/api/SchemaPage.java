@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.gateway.SeenSchemas;
@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Shows the attributes that rows have had, for `/api/schemas`.
-record SchemaPage(SeenSchemas schemas) implements AdminApi.Schemas {
+public record SchemaPage(SeenSchemas schemas) implements AdminApi.Schemas {
     @Override
     public Map<String, @Nullable Object> of(TenantId tenant, Signal signal) {
         SeenSchemas.Schema schema = schemas.of(tenant, signal);

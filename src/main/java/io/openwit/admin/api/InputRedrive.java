@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import io.openwit.deadletter.InputLetter;
 import io.openwit.gateway.BodyRefusedException;

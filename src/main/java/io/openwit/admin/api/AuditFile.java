@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
@@ -24,12 +24,12 @@ import java.util.Set;
 
 /// Writes the audit events of this process to `audit.jsonl`, one JSON line each. A full file becomes `audit.1.jsonl`,
 /// after the newest lines of each kind from the one before. Owned by one thread.
-final class AuditFile implements Stepper {
+public final class AuditFile implements Stepper {
     static final String NAME = "audit.jsonl";
     static final String OLD_NAME = "audit.1.jsonl";
 
     /// A file with this size is replaced.
-    static final long MAX_BYTES = 64L << 20;
+    public static final long MAX_BYTES = 64L << 20;
 
     /// Of each kind of event, 1/64 of that size outlives the replacement of `audit.1.jsonl`.
     private static final int KEPT_SHARE = 64;
@@ -47,7 +47,7 @@ final class AuditFile implements Stepper {
     /// Lines that could not be written yet.
     private final List<String> unwritten = new ArrayList<>();
 
-    AuditFile(Path directory, Telemetry telemetry, long maxBytes) {
+    public AuditFile(Path directory, Telemetry telemetry, long maxBytes) {
         file = directory.resolve(NAME);
         old = directory.resolve(OLD_NAME);
         this.telemetry = telemetry;

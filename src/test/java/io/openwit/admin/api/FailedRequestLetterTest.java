@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +7,6 @@ import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.rules.MemoryPlan;
 import io.openwit.gateway.Caller;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
@@ -17,7 +16,6 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.process.DataDirectory;
 import io.openwit.process.Loops;
 import io.openwit.process.SystemClocks;
 import io.openwit.source.DoorFixture;
@@ -25,41 +23,23 @@ import io.openwit.telemetry.Telemetry;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A request on which OpenWit's own code fails, from the door to the operator's redrive.
-class RefusedInputTest {
+class FailedRequestLetterTest {
     @Test
     void aRequestThatFailedTwiceIsKeptAndSentAgainWhenTheMistakeIsCorrected(@TempDir Path directory) throws Exception {
         SystemClocks clocks = new SystemClocks();
         Telemetry telemetry = new Telemetry(clocks, io.opentelemetry.api.OpenTelemetry.noop());
-        DataDirectory data = DataDirectory.open(directory);
-        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
-        Wiring wiring = new Wiring(
-                config,
-                MemoryPlan.ofProcess(config),
-                data,
-                clocks,
-                telemetry,
-                threads,
-                new SecureRandom(),
-                new Loops(telemetry.alarms(), Duration.ofSeconds(1)),
-                new Doors(),
-                NodeTls.open(config, clocks, telemetry),
-                what -> {
-                    throw new AssertionError(what);
-                });
-        RefusedInput refused = new RefusedInput(wiring);
+        Loops loops = new Loops(telemetry.alarms(), Duration.ofSeconds(1));
+        RefusedInput refused = new RefusedInput(config, directory, clocks, telemetry, loops);
         AdminApi.Letters rows = refused.letters().getLast();
         try (DoorFixture door = new DoorFixture(refused)) {
             refused.redriveThrough(door.gateway);
@@ -86,9 +66,7 @@ class RefusedInputTest {
             assertThat(door.rows()).isEqualTo(3);
             await().until(door.gateway::idle);
         } finally {
-            refused.stop();
-            threads.shutdownNow();
-            data.close();
+            refused.stop(Duration.ofSeconds(30));
         }
     }
 

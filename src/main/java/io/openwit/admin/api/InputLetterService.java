@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -37,7 +37,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the dead letters of one kind of refused input at the admin address. Thread-safe.
-final class InputDesk implements AdminApi.Letters {
+final class InputLetterService implements AdminApi.Letters {
     /// Letters that are sent again at the same time.
     private static final int MAX_UNDER_WAY = 64;
 
@@ -56,7 +56,7 @@ final class InputDesk implements AdminApi.Letters {
     /// Held while letters are sent again. Only one redrive runs at a time, because it reads whole files.
     private final Semaphore sending = new Semaphore(1);
 
-    InputDesk(InputLetters letters, InputRedrive redrive) {
+    InputLetterService(InputLetters letters, InputRedrive redrive) {
         this.letters = letters;
         this.redrive = redrive;
     }

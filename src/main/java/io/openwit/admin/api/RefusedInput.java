@@ -1,6 +1,7 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
+import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.KafkaRules;
 import io.openwit.deadletter.InputLetter;
@@ -12,7 +13,12 @@ import io.openwit.disk.PacedScrub;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Rejects;
+import io.openwit.model.Clocks;
+import io.openwit.process.Loops;
+import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +27,7 @@ import java.util.function.LongConsumer;
 
 /// Keeps the input that the doors of this process refuse for its content: Kafka records, and rejected rows.
 /// Thread-safe.
-final class RefusedInput implements Rejects {
+public final class RefusedInput implements Rejects {
     /// Each of the two kinds may take this fraction of `deadletter.max_bytes`. Refused batches have the other half.
     private static final int SHARE = 4;
 
@@ -37,49 +43,45 @@ final class RefusedInput implements Rejects {
     private static final String RECORDS_SCRUB = "dead-records-scrub";
     private static final String ROWS_SCRUB = "dead-rows-scrub";
 
-    private final Wiring wiring;
+    private final Clocks clocks;
+    private final Loops loops;
     private final InputLetters records;
     private final InputLetters rows;
     private final LetterQueue recordsQueue;
     private final LetterQueue rowsQueue;
     private final InputRedrive redrive;
 
-    RefusedInput(Wiring wiring) throws IOException {
-        this.wiring = wiring;
-        records = letters(Kind.RECORDS);
-        rows = letters(Kind.ROWS);
-        recordsQueue = new LetterQueue(records, wiring.clocks(), wiring.telemetry());
-        rowsQueue = new LetterQueue(rows, wiring.clocks(), wiring.telemetry());
+    /// @param directory of all dead letters
+    public RefusedInput(Config config, Path directory, Clocks clocks, Telemetry telemetry, Loops loops)
+            throws IOException {
+        this.clocks = clocks;
+        this.loops = loops;
+        long maxBytes = config.get(ConfigKeys.DEADLETTER_MAX_BYTES) / SHARE;
+        records = new InputLetters(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
+        rows = new InputLetters(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
+        recordsQueue = new LetterQueue(records, clocks, telemetry);
+        rowsQueue = new LetterQueue(rows, clocks, telemetry);
         redrive = new InputRedrive(
-                wiring.get(ConfigKeys.KAFKA_ENABLED) ? KafkaRules.topics(wiring.config()) : List.of());
-        wiring.loops().start(RECORDS_LOOP, recordsQueue);
-        wiring.loops().start(ROWS_LOOP, rowsQueue);
-        LongConsumer scrubbed = wiring.telemetry().metrics().deadLetterBytesScrubbed::inc;
-        wiring.loops().start(RECORDS_SCRUB, new PacedScrub(records, wiring.clocks(), scrubbed));
-        wiring.loops().start(ROWS_SCRUB, new PacedScrub(rows, wiring.clocks(), scrubbed));
-    }
-
-    private InputLetters letters(Kind kind) throws IOException {
-        return new InputLetters(
-                new FileDisk(),
-                wiring.directory().resolve("deadletter"),
-                kind,
-                wiring.get(ConfigKeys.DEADLETTER_MAX_BYTES) / SHARE,
-                wiring.telemetry());
+                config.get(ConfigKeys.KAFKA_ENABLED) ? KafkaRules.topics(config) : List.of());
+        loops.start(RECORDS_LOOP, recordsQueue);
+        loops.start(ROWS_LOOP, rowsQueue);
+        LongConsumer scrubbed = telemetry.metrics().deadLetterBytesScrubbed::inc;
+        loops.start(RECORDS_SCRUB, new PacedScrub(records, clocks, scrubbed));
+        loops.start(ROWS_SCRUB, new PacedScrub(rows, clocks, scrubbed));
     }
 
     /// The dead letters of Kafka records.
-    InputLetters records() {
+    public InputLetters records() {
         return records;
     }
 
     /// Allows letters to be sent again, through this gateway.
-    void redriveThrough(Gateway gateway) {
+    public void redriveThrough(Gateway gateway) {
         redrive.through(gateway);
     }
 
-    List<AdminApi.Letters> letters() {
-        return List.of(new InputDesk(records, redrive), new InputDesk(rows, redrive));
+    public List<AdminApi.Letters> letters() {
+        return List.of(new InputLetterService(records, redrive), new InputLetterService(rows, redrive));
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a
@@ -117,7 +119,7 @@ final class RefusedInput implements Rejects {
     private InputLetter letter(ExportRequest request, Rows rejected) {
         boolean none = rejected.value().length == 0 && !rejected.isWholeRequest();
         return new InputLetter(
-                Instant.ofEpochSecond(0, wiring.clocks().wallNanos()),
+                Instant.ofEpochSecond(0, clocks.wallNanos()),
                 request.source(),
                 request.caller().tenant(),
                 request.signal(),
@@ -133,11 +135,11 @@ final class RefusedInput implements Rejects {
     }
 
     /// Call this when the gateway has ended.
-    void stop() {
-        wiring.loops().stop(RECORDS_SCRUB, wiring.stopTimeout());
-        wiring.loops().stop(ROWS_SCRUB, wiring.stopTimeout());
-        wiring.loops().stop(RECORDS_LOOP, wiring.stopTimeout());
-        wiring.loops().stop(ROWS_LOOP, wiring.stopTimeout());
+    public void stop(Duration limit) {
+        loops.stop(RECORDS_SCRUB, limit);
+        loops.stop(ROWS_SCRUB, limit);
+        loops.stop(RECORDS_LOOP, limit);
+        loops.stop(ROWS_LOOP, limit);
         while (recordsQueue.step() || rowsQueue.step()) {
             Thread.onSpinWait(); // writes the rows of the last requests
         }

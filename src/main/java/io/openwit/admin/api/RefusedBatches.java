@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,6 +6,7 @@ import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminApi.Redriven;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.columnar.SealedRows;
+import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
@@ -17,14 +18,18 @@ import io.openwit.handoff.SetAside;
 import io.openwit.handoff.TimedRedrive;
 import io.openwit.metastore.FailedBatch;
 import io.openwit.model.BatchId;
+import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.write.OtlpWriter;
 import io.openwit.otlp.write.RowJson;
+import io.openwit.process.Loops;
 import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,7 +47,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.jspecify.annotations.Nullable;
 
 /// The batches that storage has refused, and what the admin address does with them. Thread-safe.
-final class RefusedBatches implements AdminApi.Letters {
+public final class RefusedBatches implements AdminApi.Letters {
     private static final String SENDER = "dead-letter-sender";
     private static final String SCRUB = "dead-letter-scrub";
 
@@ -57,8 +62,10 @@ final class RefusedBatches implements AdminApi.Letters {
 
     private static final byte[] END_OF_LINE = "}\n".getBytes(UTF_8);
 
-    private final Wiring wiring;
-    private final Function<BatchLetter, HandoffConfig> way;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Loops loops;
+    private final Function<BatchLetter, HandoffConfig> connectionOf;
     private final BatchLetters letters;
     private final Instant openedAt;
 
@@ -72,46 +79,57 @@ final class RefusedBatches implements AdminApi.Letters {
     private final SetAsides setAsides;
 
     /// Asks the handoffs to move a batch to the dead letters.
-    interface SetAsides {
+    public interface SetAsides {
         SetAside of(BatchId batch, Predicate<TenantId> maySetAside) throws IOException, InterruptedException;
     }
 
-    /// @param way to the endpoint that a letter is sent to again
-    RefusedBatches(Wiring wiring, Disk disk, Function<BatchLetter, HandoffConfig> way, SetAsides setAsides)
+    /// @param directory of all dead letters
+    /// @param connectionOf gives the connection to the endpoint that a letter is sent to again
+    public RefusedBatches(
+            Config config,
+            Disk disk,
+            Path directory,
+            Function<BatchLetter, HandoffConfig> connectionOf,
+            SetAsides setAsides,
+            Clocks clocks,
+            Telemetry telemetry,
+            Loops loops)
             throws IOException {
-        this.wiring = wiring;
-        this.way = way;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        this.loops = loops;
+        this.connectionOf = connectionOf;
         this.setAsides = setAsides;
-        openedAt = Instant.ofEpochSecond(0, wiring.clocks().wallNanos());
+        openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
         letters = new BatchLetters(
                 disk,
-                wiring.directory().resolve("deadletter"),
-                wiring.get(ConfigKeys.DEADLETTER_MAX_BYTES) / BATCHES_SHARE,
-                wiring.telemetry());
+                directory,
+                config.get(ConfigKeys.DEADLETTER_MAX_BYTES) / BATCHES_SHARE,
+                telemetry);
         timedRedrive =
-                new TimedRedrive(letters, way, sending, wiring.get(ConfigKeys.FLIGHT_GIVE_UP_AFTER), wiring.clocks());
+                new TimedRedrive(letters, connectionOf, sending, config.get(ConfigKeys.FLIGHT_GIVE_UP_AFTER), clocks);
     }
 
     /// Begins to send letters again without an operator, and to check their files.
-    void start() {
-        Metrics metrics = wiring.telemetry().metrics();
-        wiring.loops().start(SCRUB, new PacedScrub(letters, wiring.clocks(), metrics.deadLetterBytesScrubbed::inc));
-        wiring.loops().start(SENDER, timedRedrive);
+    public void start() {
+        Metrics metrics = telemetry.metrics();
+        loops.start(SCRUB, new PacedScrub(letters, clocks, metrics.deadLetterBytesScrubbed::inc));
+        loops.start(SENDER, timedRedrive);
     }
 
     /// Stops the threads, and returns whether they have ended.
-    boolean stop(Duration limit) {
+    public boolean stop(Duration limit) {
         timedRedrive.stop();
-        boolean hasScrubEnded = wiring.loops().stop(SCRUB, limit);
-        return wiring.loops().stop(SENDER, limit) && hasScrubEnded;
+        boolean hasScrubEnded = loops.stop(SCRUB, limit);
+        return loops.stop(SENDER, limit) && hasScrubEnded;
     }
 
-    BatchLetters letters() {
+    public BatchLetters letters() {
         return letters;
     }
 
     /// The batches that the metastore shows as FAILED.
-    List<FailedBatch> failed() {
+    public List<FailedBatch> failed() {
         List<FailedBatch> failed = new ArrayList<>();
         letters.all().forEach(letter ->
                 failed.add(new FailedBatch(letter.batch(), letter.stage(), letter.reason(), letter.at())));
@@ -202,7 +220,7 @@ final class RefusedBatches implements AdminApi.Letters {
         Map<HandoffConfig, List<BatchLetter>> chosen = letters.all().stream()
                 .filter(letter -> viewer.maySee(letter.tenant()))
                 .filter(letter -> ids.isEmpty() || ids.contains(letter.batch().toString()))
-                .collect(Collectors.groupingBy(way, LinkedHashMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(connectionOf, LinkedHashMap::new, Collectors.toList()));
         long stored = 0;
         List<String> refused = new ArrayList<>();
         letters.damaged().forEach((batch, what) -> {
@@ -215,7 +233,7 @@ final class RefusedBatches implements AdminApi.Letters {
         }
         try {
             for (Map.Entry<HandoffConfig, List<BatchLetter>> of : chosen.entrySet()) {
-                Redrive.Result result = Redrive.of(of.getKey(), letters, of.getValue(), wiring.clocks());
+                Redrive.Result result = Redrive.of(of.getKey(), letters, of.getValue(), clocks);
                 stored += result.stored().size();
                 refused.addAll(result.refused());
             }

@@ -1,0 +1,76 @@
+package io.openwit.admin.api;
+
+import static io.openwit.storage.QueryFailedException.Reason.BUSY;
+import static io.openwit.storage.QueryFailedException.Reason.FAILED;
+import static io.openwit.storage.QueryFailedException.Reason.TOO_LARGE;
+
+import io.openwit.admin.AdminApi;
+import io.openwit.admin.AdminApi.Format;
+import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.QueryRefusedException;
+import io.openwit.columnar.Column;
+import io.openwit.storage.QueryCsv;
+import io.openwit.storage.QueryFailedException;
+import io.openwit.storage.QueryJson;
+import io.openwit.storage.QueryTable;
+import io.openwit.storage.RowSink;
+import io.openwit.storage.SqlQuery;
+import io.openwit.storage.Visible;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Runs SQL for the admin port, and writes the answer in the format that the caller wants. Thread-safe.
+public record SqlAnswers(SqlQuery store) implements AdminApi.Queries {
+    @Override
+    public void query(String sql, Viewer viewer, Format format, Appendable out, Consumer<String> warnings)
+            throws QueryRefusedException, IOException {
+        Visible visible = viewer.tenant().map(Visible::only).orElse(Visible.ALL);
+        try {
+            switch (format) {
+                case JSON -> {
+                    QueryJson rows = new QueryJson(out);
+                    store.query(sql, visible, new Warned(rows, warnings));
+                    rows.finish();
+                }
+                case CSV -> store.query(sql, visible, new Warned(new QueryCsv(out), warnings));
+                case TABLE -> {
+                    QueryTable rows = new QueryTable(out);
+                    store.query(sql, visible, new Warned(rows, warnings));
+                    rows.finish();
+                }
+            }
+        } catch (QueryFailedException e) {
+            throw new QueryRefusedException(kind(e), String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /// Passes a result to its format, and a warning to the caller.
+    private record Warned(RowSink rows, Consumer<String> warnings) implements RowSink {
+        @Override
+        public void warning(String text) {
+            warnings.accept(text);
+        }
+
+        @Override
+        public void columns(List<Column> columns) throws IOException {
+            rows.columns(columns);
+        }
+
+        @Override
+        public void row(List<@Nullable Object> values) throws IOException {
+            rows.row(values);
+        }
+    }
+
+    private static QueryRefusedException.Kind kind(QueryFailedException e) {
+        return switch (e.reason()) {
+            case INVALID -> QueryRefusedException.Kind.INVALID;
+            case FORBIDDEN -> QueryRefusedException.Kind.FORBIDDEN;
+            case TOO_LARGE -> QueryRefusedException.Kind.TOO_LARGE;
+            case BUSY -> QueryRefusedException.Kind.BUSY;
+            case FAILED -> QueryRefusedException.Kind.FAILED;
+        };
+    }
+}
