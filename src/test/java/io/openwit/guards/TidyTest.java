@@ -37,7 +37,7 @@ class TidyTest {
     private static final Pattern CODE_MARK = Pattern.compile("`([^`\n]+)`");
 
     private static final Pattern CLASS_NAME = Pattern.compile("[A-Z][A-Za-z0-9]*[a-z][A-Za-z0-9]*");
-    private static final Pattern TABLE = Pattern.compile("create table (\\w+)");
+    private static final Pattern TABLE = Pattern.compile("create table (?:if not exists )?(openwit_\\w+)");
     private static final Pattern METRIC_NAME = Pattern.compile("(openwit_[a-z_]+|wal_write_latency_ms)(\\{.*})?");
     private static final Pattern KEY_NAME = Pattern.compile("[a-z_]+(\\.[a-z_]+)+");
     private static final Pattern COMMAND = Pattern.compile("\\./openwit ([a-z]+)( [a-z]+)?");
@@ -215,12 +215,9 @@ class TidyTest {
     }
 
     @Test
-    void metricsAndTablesNamedInDocumentsExist() throws IOException {
+    void metricsAndTablesNamedInDocumentsExist() {
         Set<String> known = new TreeSet<>(metricNames());
-        try (Stream<Path> migrations = Files.list(ROOT.resolve("src/main/resources/db/migration"))) {
-            migrations.forEach(sql ->
-                    TABLE.matcher(read(sql)).results().map(table -> table.group(1)).forEach(known::add));
-        }
+        known.addAll(tableNames());
 
         List<String> unknown = new ArrayList<>();
         for (Path document : documents()) {
@@ -236,6 +233,11 @@ class TidyTest {
         }
 
         assertThat(unknown).isEmpty();
+    }
+
+    @Test
+    void everyTableInPostgresIsDescribed() {
+        assertThat(codeMarks(DOCS.resolve("internals/metadata.md"))).containsAll(tableNames());
     }
 
     @Test
@@ -371,6 +373,13 @@ class TidyTest {
             return Files.exists(target);
         }
         return Files.isRegularFile(target) && Markdown.anchors(read(target)).contains(link.substring(hash + 1));
+    }
+
+    private static List<String> tableNames() {
+        return files(ROOT.resolve("src/main/resources/db")).stream()
+                .flatMap(sql -> TABLE.matcher(read(sql)).results())
+                .map(table -> table.group(1))
+                .toList();
     }
 
     private static Set<String> metricNames() {
