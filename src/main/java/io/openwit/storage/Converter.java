@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -37,7 +38,7 @@ final class Converter implements Stepper {
 
     private final Store store;
     private final Disk disk;
-    private final Runnable onConverted;
+    private final Consumer<LandedFile> onConverted;
     private final BatchEncoder encoder;
     private long notBefore;
 
@@ -49,8 +50,8 @@ final class Converter implements Stepper {
     /// even if a later attempt can read them.
     private final Map<LandedBatch, String> damaged = new LinkedHashMap<>();
 
-    /// @param onConverted called after each conversion
-    Converter(Store store, Runnable onConverted) {
+    /// @param onConverted gets each landing file after its conversion
+    Converter(Store store, Consumer<LandedFile> onConverted) {
         this.store = store;
         this.onConverted = onConverted;
         disk = store.layout.disk();
@@ -85,7 +86,7 @@ final class Converter implements Stepper {
             store.telemetry
                     .alarms()
                     .raise(Alarm.STORAGE_PARQUET_FAILED, segment.file() + ": " + e.getClass().getSimpleName() + ": "
-                            + SqlGuard.oneLine(String.valueOf(e.getMessage()))
+                            + OneLine.of(String.valueOf(e.getMessage()))
                             + "; retrying every " + RETRY_AFTER.toSeconds() + " s");
             return false;
         }
@@ -122,8 +123,7 @@ final class Converter implements Stepper {
         damaged.clear();
         files.forEach(store.parquet::remember);
         store.known.removeLanded(segment.number(), segment.batches());
-        store.copies.converted(segment);
-        onConverted.run();
+        onConverted.accept(segment);
         long bytes = files.stream().mapToLong(ParquetFile::bytes).sum();
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet").inc(bytes);
         delete(segment);
@@ -143,7 +143,8 @@ final class Converter implements Stepper {
         String finding = damaged.values().iterator().next()
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more (see the log)");
         store.gaps.open(
-                Layout.nameOf(segment.file()) + ".batches", Gap.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
+                Layout.nameOf(segment.file()) + ".batches",
+                Gap.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
         return store.catalogue.lose(segment, fresh);
     }
 

@@ -34,7 +34,7 @@ import java.util.logging.Logger;
 /// A copy has only rows that its query may see, because the engine's plans show how many rows a file has.
 ///
 /// One query at a time makes copies, which limits the memory. Only other queries wait for it.
-final class LandedCopies {
+final class LandedCopies implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(LandedCopies.class.getName());
 
     private final Path temporary;
@@ -96,11 +96,12 @@ final class LandedCopies {
         }
     }
 
-    LandedCopies(Layout layout, Catalogue catalogue, FileChecks checks, RiskyWork riskyWork, Telemetry telemetry) {
-        this.catalogue = catalogue;
-        this.checks = checks;
-        this.riskyWork = riskyWork;
-        this.telemetry = telemetry;
+    LandedCopies(Store store) {
+        Layout layout = store.layout;
+        catalogue = store.catalogue;
+        checks = store.checks;
+        riskyWork = store.riskyWork;
+        telemetry = store.telemetry;
         temporary = layout.temporary();
         inMemory = new CopiesInMemory(layout.disk(), telemetry.metrics());
         encoder = new BatchEncoder(layout.disk(), inMemory::checkLimit);
@@ -288,7 +289,8 @@ final class LandedCopies {
     }
 
     /// Deletes all copies, as soon as no query reads them.
-    synchronized void close() {
+    @Override
+    public synchronized void close() {
         retire(key -> true);
     }
 

@@ -219,7 +219,7 @@ final class ParquetKeeper implements Stepper {
                 store.telemetry
                         .alarms()
                         .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
-                                + " cannot be merged: " + SqlGuard.oneLine(String.valueOf(e.getMessage())));
+                                + " cannot be merged: " + OneLine.of(String.valueOf(e.getMessage())));
             }
         }
     }

@@ -43,6 +43,7 @@ final class Snapshot implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Snapshot.class.getName());
 
     private final Store store;
+    private final LandedCopies copies;
     private final Map<Signal, NeededTimes> needed;
     private final Visible visible;
     private final long deadlineNanos;
@@ -52,8 +53,10 @@ final class Snapshot implements AutoCloseable {
     private final Map<Signal, List<LandedCopies.Copy>> landed = new EnumMap<>(Signal.class);
     private Catalogue.@Nullable View view;
 
-    private Snapshot(Store store, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
+    private Snapshot(
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
         this.store = store;
+        this.copies = copies;
         this.needed = needed;
         this.visible = visible;
         this.deadlineNanos = deadlineNanos;
@@ -62,10 +65,11 @@ final class Snapshot implements AutoCloseable {
     /// @param needed the times of each signal that the query reads
     /// @param deadlineNanos monotonic time at which the query has taken too long
     /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
-    static Snapshot take(Store store, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
+    static Snapshot take(
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
             throws QueryFailedException {
         while (true) {
-            Snapshot snapshot = new Snapshot(store, needed, visible, deadlineNanos);
+            Snapshot snapshot = new Snapshot(store, copies, needed, visible, deadlineNanos);
             boolean isTaken = false;
             try {
                 snapshot.nanosLeft();
@@ -99,7 +103,7 @@ final class Snapshot implements AutoCloseable {
             for (OpenLandings.Open each : landings.files()) {
                 for (Signal signal : needed.keySet()) {
                     landed.computeIfAbsent(signal, absent -> new ArrayList<>())
-                            .addAll(store.copies.hold(each.segment(), each.in(), signal, visible, nanosLeft()));
+                            .addAll(copies.hold(each.segment(), each.in(), signal, visible, nanosLeft()));
                 }
             }
         }
@@ -227,6 +231,6 @@ final class Snapshot implements AutoCloseable {
         if (view != null) {
             view.close();
         }
-        landed.values().forEach(store.copies::release);
+        landed.values().forEach(copies::release);
     }
 }

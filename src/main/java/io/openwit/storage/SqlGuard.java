@@ -71,7 +71,7 @@ final class SqlGuard {
                 throw forbidden("only SELECT, DESCRIBE, SHOW, EXPLAIN, UNPIVOT and PIVOT are supported; PIVOT needs a"
                         + " list of values, as in 'pivot logs on severity in (9, 17) using count(*)'");
             }
-            throw new QueryFailedException(INVALID, oneLine(text(tree, "error_message")));
+            throw new QueryFailedException(INVALID, OneLine.of(text(tree, "error_message")));
         }
         if (!(tree.get("statements") instanceof List<?> statements) || statements.size() != 1) {
             throw new QueryFailedException(INVALID, "send exactly one statement");
@@ -162,7 +162,7 @@ final class SqlGuard {
     private void checkTableName(Map<?, ?> node, Set<String> tables) throws QueryFailedException {
         String name = folded(text(node, "table_name"));
         if (isQualified(node) || node.get("at_clause") != null) {
-            throw forbidden("table " + oneLine(name)
+            throw forbidden("table " + OneLine.of(name)
                     + " cannot have a schema or a version; the tables are logs, traces and metrics");
         }
         if (tables.contains(name)) {
@@ -174,7 +174,7 @@ final class SqlGuard {
                 return;
             }
         }
-        throw forbidden("there is no table " + oneLine(name) + "; the tables are logs, traces and metrics");
+        throw forbidden("there is no table " + OneLine.of(name) + "; the tables are logs, traces and metrics");
     }
 
     /// Also called for table functions, with their arguments.
@@ -184,7 +184,7 @@ final class SqlGuard {
                 String name = text(node, "function_name").toLowerCase(Locale.ROOT);
                 boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
                 if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
-                    throw forbidden("the function " + oneLine(name) + " is not supported");
+                    throw forbidden("the function " + OneLine.of(name) + " is not supported");
                 }
                 if (name.equals("json_serialize_sql") && node instanceof SqlTree.Node call) {
                     checkParsedTexts(call);
@@ -223,7 +223,7 @@ final class SqlGuard {
 
     private static Set<String> with(Set<String> names, String name) throws QueryFailedException {
         if (RESERVED_NAME.matcher(folded(name)).matches()) {
-            throw forbidden("a common table expression cannot be named " + oneLine(name));
+            throw forbidden("a common table expression cannot be named " + OneLine.of(name));
         }
         Set<String> more = new HashSet<>(names);
         more.add(folded(name));
@@ -236,10 +236,5 @@ final class SqlGuard {
 
     private static QueryFailedException forbidden(String why) {
         return new QueryFailedException(FORBIDDEN, why);
-    }
-
-    static String oneLine(String message) {
-        String line = message.lines().findFirst().orElse("").replaceAll("\\p{Cntrl}", " ");
-        return line.length() <= 300 ? line : line.substring(0, 300) + "…";
     }
 }

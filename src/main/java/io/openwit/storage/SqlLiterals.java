@@ -156,6 +156,6 @@ final class SqlLiterals {
     }
 
     private static String quoted(String text) {
-        return "'" + SqlGuard.oneLine(text) + "'";
+        return "'" + OneLine.of(text) + "'";
     }
 }

@@ -285,7 +285,7 @@ final class SqlRewriter {
                 .filter(column -> right.stream()
                         .flatMap(table -> table.columns().find(column.name()).stream())
                         .anyMatch(type -> isTextAndOther(type, column.type())))
-                .map(column -> SqlGuard.oneLine(column.name()))
+                .map(column -> OneLine.of(column.name()))
                 .forEach(name -> comparisons.warn("`using` or `natural` joins the text " + name + " to a number, a time"
                         + " or an id, which can round the text, ignore its offset or miss the id; write"
                         + " `a join b on a." + name + " = b." + name + "`"));

@@ -43,6 +43,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
             Pattern.compile("^(Invalid Error|IO Error|INTERNAL Error|Serialization Error|Not implemented)|\\.parquet");
 
     private final Store store;
+    private final LandedCopies copies;
     private final StorageConfig config;
     private final Clocks clocks;
     private final BufferAllocator allocator;
@@ -54,8 +55,9 @@ final class SqlStore implements SqlQuery, AutoCloseable {
     private Engine engine;
     private boolean closed;
 
-    SqlStore(Store store, BufferAllocator allocator) throws SQLException, IOException {
+    SqlStore(Store store, LandedCopies copies, BufferAllocator allocator) throws SQLException, IOException {
         this.store = store;
+        this.copies = copies;
         this.config = store.config;
         this.clocks = store.clocks;
         this.allocator = allocator;
@@ -91,7 +93,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
                 Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
                 Map<Signal, NeededTimes> limited = statement.needed(connection);
                 statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, NeededTimes.ALL)));
-                try (Snapshot snapshot = Snapshot.take(store, needed, visible, deadline)) {
+                try (Snapshot snapshot = Snapshot.take(store, copies, needed, visible, deadline)) {
                     try {
                         List<String> views = needed.entrySet().stream()
                                 .map(view -> current.viewStatement(
@@ -200,7 +202,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
 
     private QueryFailedException failed(SQLException e, long deadline) {
         // A tenant must not learn where the server keeps its files.
-        String message = SqlGuard.oneLine(String.valueOf(e.getMessage()).replace(store.layout.root() + "/", ""));
+        String message = OneLine.of(String.valueOf(e.getMessage()).replace(store.layout.root() + "/", ""));
         if (clocks.monotonicNanos() > deadline || message.startsWith("INTERRUPT")) {
             return new QueryFailedException(
                     TOO_LARGE,
@@ -241,7 +243,7 @@ final class SqlStore implements SqlQuery, AutoCloseable {
         if (engine != lost || closed) {
             return;
         }
-        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", SqlGuard.oneLine(String.valueOf(cause.getMessage())));
+        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(String.valueOf(cause.getMessage())));
         try {
             engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
             lost.close();

@@ -50,15 +50,17 @@ public final class StorageNode implements AutoCloseable {
             // The SQL engine reads the files by itself, so they are on the real disk.
             Store store = Store.open(new FileDisk(), config, clocks, telemetry);
             opened.push(store);
+            LandedCopies copies = new LandedCopies(store);
+            opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            SqlStore sql = new SqlStore(store, allocator);
+            SqlStore sql = new SqlStore(store, copies, allocator);
             opened.push(sql);
             Lander lander = new Lander(store, random);
             opened.push(lander);
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
             FlightServers servers = new FlightServers(config, tokens, check, lander, telemetry);
-            return new StorageNode(opened, store, lander, sql, servers, executor);
+            return new StorageNode(opened, store, copies, lander, sql, servers, executor);
         } catch (SQLException e) {
             IOException failure = new IOException("the SQL engine of storage failed: " + e.getMessage(), e);
             closeAll(opened, failure);
@@ -83,6 +85,7 @@ public final class StorageNode implements AutoCloseable {
     private StorageNode(
             Deque<AutoCloseable> opened,
             Store store,
+            LandedCopies copies,
             Lander lander,
             SqlStore sql,
             FlightServers servers,
@@ -91,7 +94,10 @@ public final class StorageNode implements AutoCloseable {
         this.store = store;
         this.lander = lander;
         this.sql = sql;
-        converter = new Converter(store, lander::roomMade);
+        converter = new Converter(store, converted -> {
+            copies.converted(converted);
+            lander.roomMade();
+        });
         keeper = new ParquetKeeper(store);
         scrub = new Scrub(store);
         this.servers = servers;

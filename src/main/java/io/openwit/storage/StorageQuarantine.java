@@ -84,7 +84,7 @@ final class StorageQuarantine {
         disk.replace(noteOf(Layout.nameOf(file)), CheckedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
         disk.replace(file, ByteBuffer.wrap(Schemas.schemaMessage(batch.signal())), sealed, end);
         batches.put(Layout.nameOf(file), Optional.of(batch.partition()));
-        raise(file + ": " + SqlGuard.oneLine(reason) + "; its " + batch.rows() + " rows are missing from SQL");
+        raise(file + ": " + OneLine.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");
     }
 
     boolean has(BatchId id) {

@@ -26,7 +26,6 @@ final class Store implements Closeable {
     final KnownBatches known;
     final Retention retention;
     final RiskyWork riskyWork;
-    final LandedCopies copies;
 
     private final Closeable lock;
     private volatile boolean isStopping;
@@ -72,7 +71,6 @@ final class Store implements Closeable {
         known = new KnownBatches(layout, catalogue, parquet, filter, quarantine);
         retention = Retention.open(layout, quarantine, config.retentionDays(), clocks);
         riskyWork = new RiskyWork(Attempts.open(layout.disk(), layout.root().resolve("attempts"), clocks), telemetry);
-        copies = new LandedCopies(layout, catalogue, checks, riskyWork, telemetry);
     }
 
     /// Closes the gaps in these partitions whose rows are back, were dropped, or were given up by the operator.
@@ -93,9 +91,8 @@ final class Store implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (lock;
-                riskyWork) {
-            copies.close();
+        try (lock) {
+            riskyWork.close();
         }
     }
 }

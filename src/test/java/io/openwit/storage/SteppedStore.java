@@ -30,6 +30,7 @@ final class SteppedStore {
 
     final Telemetry telemetry;
     final Store store;
+    final LandedCopies copies;
     final Lander lander;
     final Converter converter;
     final ParquetKeeper keeper;
@@ -62,8 +63,9 @@ final class SteppedStore {
     SteppedStore(Disk disk, StorageConfig config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         store = Store.open(disk, config, clocks, telemetry);
+        copies = new LandedCopies(store);
         lander = new Lander(store, new Random(seed));
-        converter = new Converter(store, () -> {});
+        converter = new Converter(store, copies::converted);
         keeper = new ParquetKeeper(store);
         scrub = new Scrub(store);
     }
@@ -94,7 +96,8 @@ final class SteppedStore {
     }
 
     Snapshot snapshot(NeededTimes times, Visible visible) throws QueryFailedException {
-        return Snapshot.take(store, Map.of(Signal.LOGS, times), visible, store.clocks.monotonicNanos() + (1L << 50));
+        return Snapshot.take(
+                store, copies, Map.of(Signal.LOGS, times), visible, store.clocks.monotonicNanos() + (1L << 50));
     }
 
     List<String> bodies(Snapshot snapshot) throws IOException {

@@ -173,7 +173,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
 
     private boolean holdsLockOfQueries() {
         Store store = process.store;
-        return Stream.of(store.gaps, store.quarantine, store.checks, store.copies).anyMatch(Thread::holdsLock);
+        return Stream.of(store.gaps, store.quarantine, store.checks, process.copies).anyMatch(Thread::holdsLock);
     }
 
     @Override
