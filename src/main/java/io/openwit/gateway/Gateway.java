@@ -2,9 +2,9 @@ package io.openwit.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.fairness.FairShares;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
-import io.openwit.model.FairShares;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;

@@ -1,9 +1,9 @@
 package io.openwit.handoff;
 
+import io.openwit.fairness.FairTurns;
 import io.openwit.flight.PutMessage;
 import io.openwit.handoff.Delivery.State;
 import io.openwit.model.BatchHeader;
-import io.openwit.model.FairTurns;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;

@@ -1,7 +1,7 @@
 package io.openwit.ingest;
 
+import io.openwit.fairness.FairShares;
 import io.openwit.model.Clocks;
-import io.openwit.model.FairShares;
 import io.openwit.model.TenantId;
 import io.openwit.wal.Wal;
 import java.util.ArrayDeque;

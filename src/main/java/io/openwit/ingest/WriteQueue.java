@@ -1,8 +1,8 @@
 package io.openwit.ingest;
 
+import io.openwit.fairness.FairQueue;
+import io.openwit.fairness.FairShares;
 import io.openwit.model.Clocks;
-import io.openwit.model.FairQueue;
-import io.openwit.model.FairShares;
 import io.openwit.model.Outcome;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Telemetry;

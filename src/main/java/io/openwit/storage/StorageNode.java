@@ -4,6 +4,17 @@ import io.grpc.ManagedChannel;
 import io.openwit.disk.FileDisk;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.maintenance.ParquetKeeper;
+import io.openwit.storage.maintenance.Scrub;
+import io.openwit.storage.receive.BatchCheck;
+import io.openwit.storage.receive.FlightServers;
+import io.openwit.storage.receive.Lander;
+import io.openwit.storage.sql.LandedCopies;
+import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.SqlStore;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -18,7 +29,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
-/// answers SQL queries. [Layout] shows its files.
+/// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
 public final class StorageNode implements AutoCloseable {
     private final Deque<AutoCloseable> opened;
     private final Lander lander;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.pipeline.Account;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;

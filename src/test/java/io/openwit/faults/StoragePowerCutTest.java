@@ -7,7 +7,7 @@ import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

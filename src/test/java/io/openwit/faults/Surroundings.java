@@ -11,7 +11,7 @@ import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.PostgresProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

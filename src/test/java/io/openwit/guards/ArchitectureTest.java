@@ -38,7 +38,7 @@ class ArchitectureTest {
             Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
             Map.entry("io.scalecube", List.of("control.gossip")),
             Map.entry("java.sql", List.of("metastore", "storage")),
-            Map.entry("org.duckdb", List.of("storage")),
+            Map.entry("org.duckdb", List.of("storage.sql")),
             Map.entry("org.apache.parquet", List.of("parquet")),
             Map.entry("org.eclipse.jetty", List.of("tls", "source.http", "admin")),
             Map.entry("org.snakeyaml", List.of("config")),

@@ -7,7 +7,7 @@ import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadReport;
 import io.openwit.load.LoadRun;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

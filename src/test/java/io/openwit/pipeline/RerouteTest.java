@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.guards.Effort;
 import io.openwit.load.LoadOptions;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

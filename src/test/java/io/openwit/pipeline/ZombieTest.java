@@ -8,7 +8,7 @@ import io.openwit.handoff.CutProxy;
 import io.openwit.ingest.Tenure;
 import io.openwit.load.LoadOptions;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.StorageConfig;
+import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

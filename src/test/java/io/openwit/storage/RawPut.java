@@ -22,15 +22,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /// A DoPut stream that sends sealed bytes, as the handoff does.
-final class RawPut implements AutoCloseable {
+public final class RawPut implements AutoCloseable {
 
     private final ManagedChannel channel;
     private final ClientCall<byte[], byte[]> call;
 
     /// The batch ids in the PutResults, in order.
-    final List<String> answered = new CopyOnWriteArrayList<>();
+    public final List<String> answered = new CopyOnWriteArrayList<>();
 
-    final CompletableFuture<Status> ended = new CompletableFuture<>();
+    public final CompletableFuture<Status> ended = new CompletableFuture<>();
 
     RawPut(int port, String token) {
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
@@ -58,7 +58,7 @@ final class RawPut implements AutoCloseable {
         call.request(Integer.MAX_VALUE);
     }
 
-    RawPut schema(Signal signal) {
+    public RawPut schema(Signal signal) {
         byte[] message = Schemas.schemaMessage(signal);
         byte[] flatbuffer = new byte[message.length - 8];
         System.arraycopy(message, 8, flatbuffer, 0, flatbuffer.length);
@@ -69,7 +69,7 @@ final class RawPut implements AutoCloseable {
         return this;
     }
 
-    RawPut batch(String json, ByteBuffer sealed) {
+    public RawPut batch(String json, ByteBuffer sealed) {
         try {
             for (SealedMessages.Message message : SealedMessages.of(sealed)) {
                 boolean record = message.kind() == SealedMessages.Kind.RECORD;
@@ -85,7 +85,7 @@ final class RawPut implements AutoCloseable {
         return this;
     }
 
-    RawPut send(byte[] descriptor, byte[] header, byte[] metadata, byte[] body) {
+    public RawPut send(byte[] descriptor, byte[] header, byte[] metadata, byte[] body) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (Object[] each : new Object[][] {{1, descriptor}, {2, header}, {3, metadata}, {1000, body}}) {
             if (((byte[]) each[1]).length > 0) {
@@ -116,12 +116,12 @@ final class RawPut implements AutoCloseable {
     }
 
     /// Ends the stream and waits for its status.
-    Status finish() {
+    public Status finish() {
         call.halfClose();
         return status();
     }
 
-    Status status() {
+    public Status status() {
         return ended.orTimeout(60, TimeUnit.SECONDS).join();
     }
 

@@ -10,6 +10,11 @@ import io.openwit.handoff.StorageInside;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryJson;
+import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.Visible;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -51,14 +56,14 @@ public final class RunningStorage implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopping;
 
-    static StorageConfig config(Path dir) {
+    public static StorageConfig config(Path dir) {
         return StorageConfig.of(dir, "127.0.0.1", 0)
                 .withFlush(Duration.ofHours(1), 1_000_000)
                 .withSql(256L << 20, 2, Duration.ofSeconds(20), 10_000);
     }
 
     /// A configuration that closes the landing file after each group.
-    static StorageConfig eager(Path dir) {
+    public static StorageConfig eager(Path dir) {
         return config(dir).withFlush(Duration.ofHours(1), 1);
     }
 
@@ -66,19 +71,19 @@ public final class RunningStorage implements AutoCloseable {
         return new RunningStorage(config, Optional.empty(), CLOCKS);
     }
 
-    RunningStorage(StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
+    public RunningStorage(StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
         node = StorageNode.open(config, tokens, clocks, new Random(7), telemetry, streams);
         node.start();
         node.startInside(streams);
         run("storage-lander", node.lander());
     }
 
-    RunningStorage convert() {
+    public RunningStorage convert() {
         run("storage-parquet", node.converter());
         return this;
     }
 
-    RunningStorage keep() {
+    public RunningStorage keep() {
         run("storage-keeper", node.keeper());
         return this;
     }
@@ -103,7 +108,7 @@ public final class RunningStorage implements AutoCloseable {
 
     /// The files below a directory with this suffix, in order. Files that storage deletes in the meantime may be
     /// missing.
-    static List<Path> files(Path home, String suffix) throws IOException {
+    public static List<Path> files(Path home, String suffix) throws IOException {
         List<Path> files = new ArrayList<>();
         Files.walkFileTree(home, new SimpleFileVisitor<>() {
             @Override
@@ -141,16 +146,16 @@ public final class RunningStorage implements AutoCloseable {
                 Optional.of(new StorageInside(node::connectInside, isOwnOrigin)));
     }
 
-    RawPut put() {
+    public RawPut put() {
         return new RawPut(node.port(), "");
     }
 
     /// The result of a query as JSON.
-    String json(String sql) throws QueryFailedException {
+    public String json(String sql) throws QueryFailedException {
         return json(sql, Visible.ALL);
     }
 
-    String json(String sql, Visible visible) throws QueryFailedException {
+    public String json(String sql, Visible visible) throws QueryFailedException {
         StringBuilder out = new StringBuilder();
         QueryJson json = new QueryJson(out);
         try {
@@ -163,11 +168,11 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     /// The result of a query that returns a single number.
-    long number(String sql) throws QueryFailedException {
+    public long number(String sql) throws QueryFailedException {
         return number(sql, Visible.ALL);
     }
 
-    long number(String sql, Visible visible) throws QueryFailedException {
+    public long number(String sql, Visible visible) throws QueryFailedException {
         long[] number = new long[1];
         try {
             node.sql().query(sql, visible, new RowSink() {

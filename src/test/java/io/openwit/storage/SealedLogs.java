@@ -14,23 +14,23 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /// Sealed batches of logs in the gateway's format: LZ4, with their own dictionaries.
-final class SealedLogs {
-    static final long MIDNIGHT = 1_767_225_600_000_000_000L; // 2026-01-01T00:00:00Z
+public final class SealedLogs {
+    public static final long MIDNIGHT = 1_767_225_600_000_000_000L; // 2026-01-01T00:00:00Z
 
     private SealedLogs() {}
 
     /// Row `i` has the time [#MIDNIGHT] + i, the body `PREFIX-i`, the service of the tenant, and the attributes `code`
     /// and `PREFIX`. The third row has only an observed time.
-    static ByteBuffer of(String tenant, int rows, String prefix) {
+    public static ByteBuffer of(String tenant, int rows, String prefix) {
         return of(tenant, rows, prefix, MIDNIGHT);
     }
 
-    static ByteBuffer of(String tenant, int rows, String prefix, long time) {
+    public static ByteBuffer of(String tenant, int rows, String prefix, long time) {
         return of(tenant, rows, prefix, time, new Sealer());
     }
 
     /// An uncompressed batch, in which a flipped bit changes a value.
-    static ByteBuffer plain(String tenant, int rows, String prefix) {
+    public static ByteBuffer plain(String tenant, int rows, String prefix) {
         return of(tenant, rows, prefix, MIDNIGHT, new Sealer(Sealer.Codec.NONE));
     }
 

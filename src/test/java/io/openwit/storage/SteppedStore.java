@@ -13,7 +13,18 @@ import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.parquet.StoredBodies;
-import io.openwit.storage.LandingFile.Arrival;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.maintenance.ParquetKeeper;
+import io.openwit.storage.maintenance.Scrub;
+import io.openwit.storage.receive.Lander;
+import io.openwit.storage.sql.LandedCopies;
+import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.Snapshot;
+import io.openwit.storage.sql.Visible;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,30 +36,30 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /// One process of storage without threads, Flight and SQL. The test calls its steps.
-final class SteppedStore {
-    static final Path ROOT = Path.of("/simulated/storage");
+public final class SteppedStore {
+    public static final Path ROOT = Path.of("/simulated/storage");
 
-    final Telemetry telemetry;
-    final Store store;
+    public final Telemetry telemetry;
+    public final Store store;
     final LandedCopies copies;
-    final Lander lander;
-    final Converter converter;
-    final ParquetKeeper keeper;
+    public final Lander lander;
+    public final Converter converter;
+    public final ParquetKeeper keeper;
     final Scrub scrub;
 
     /// Log records with the bodies `NAME-0`, `NAME-1` and so on.
     ///
     /// @param name also the sequence number of the batch's id and of its origin
-    record Rows(int name, String tenant, long time, int count) {
-        List<String> bodies() {
+    public record Rows(int name, String tenant, long time, int count) {
+        public List<String> bodies() {
             return IntStream.range(0, count).mapToObj(row -> name + "-" + row).toList();
         }
 
-        String id(String node) {
+        public String id(String node) {
             return node + "-5e0f93aa-3-" + name;
         }
 
-        Arrival from(String node) {
+        public Arrival from(String node) {
             String text = metadata(tenant, id(node), count).replace("}", ",\"origin\":\"" + id("gateway") + "\"}");
             byte[] json = text.getBytes(UTF_8);
             try {
@@ -60,7 +71,7 @@ final class SteppedStore {
         }
     }
 
-    SteppedStore(Disk disk, StorageConfig config, Clocks clocks, long seed) throws IOException {
+    public SteppedStore(Disk disk, StorageConfig config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         store = Store.open(disk, config, clocks, telemetry);
         copies = new LandedCopies(store);
@@ -71,7 +82,7 @@ final class SteppedStore {
     }
 
     /// Lands one batch, in a landing file of its own if the configuration is [RunningStorage#eager].
-    Lander.Verdict land(Rows rows) {
+    public Lander.Verdict land(Rows rows) {
         List<Lander.Verdict> verdicts = new ArrayList<>();
         lander.offer(rows.from("n1"), verdicts::add);
         lander.step();
@@ -79,14 +90,14 @@ final class SteppedStore {
         return verdicts.getFirst();
     }
 
-    static void drain(Stepper stepper) {
+    public static void drain(Stepper stepper) {
         for (int steps = 0; stepper.step(); steps++) {
             assertThat(steps).as("steps without an end").isLessThan(100_000);
         }
     }
 
     /// Runs the scrub to the end of its pass.
-    void scrubAll(TestClocks clocks) {
+    public void scrubAll(TestClocks clocks) {
         double passes = telemetry.metrics().storageScrubPasses.get();
         for (int waits = 0; telemetry.metrics().storageScrubPasses.get() == passes; waits++) {
             assertThat(waits).as("waits without an end").isLessThan(10_000);
@@ -95,12 +106,12 @@ final class SteppedStore {
         }
     }
 
-    Snapshot snapshot(NeededTimes times, Visible visible) throws QueryFailedException {
+    public Snapshot snapshot(NeededTimes times, Visible visible) throws QueryFailedException {
         return Snapshot.take(
                 store, copies, Map.of(Signal.LOGS, times), visible, store.clocks.monotonicNanos() + (1L << 50));
     }
 
-    List<String> bodies(Snapshot snapshot) throws IOException {
+    public List<String> bodies(Snapshot snapshot) throws IOException {
         List<String> bodies = new ArrayList<>();
         for (Path file : snapshot.files(Signal.LOGS).keySet()) {
             bodies.addAll(StoredBodies.read(store.layout.disk(), file));
@@ -108,18 +119,18 @@ final class SteppedStore {
         return bodies;
     }
 
-    List<String> bodies() throws IOException, QueryFailedException {
+    public List<String> bodies() throws IOException, QueryFailedException {
         try (Snapshot snapshot = snapshot(NeededTimes.ALL, Visible.ALL)) {
             return bodies(snapshot);
         }
     }
 
-    Map<String, String> alarms() {
+    public Map<String, String> alarms() {
         return telemetry.alarms().standing();
     }
 
     /// All files below a directory.
-    static List<Path> files(Disk disk, Path directory) throws IOException {
+    public static List<Path> files(Disk disk, Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
         for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
             Path path = directory.resolve(name);

@@ -21,6 +21,7 @@ import io.openwit.model.Clocks;
 import io.openwit.model.Origin;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.storage.config.StorageConfig;
 import io.openwit.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.time.Duration;

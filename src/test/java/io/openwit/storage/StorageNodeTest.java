@@ -10,6 +10,7 @@ import io.openwit.handoff.HandoffConfig;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,21 +21,21 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class StorageNodeTest {
+public class StorageNodeTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
     @TempDir
     Path dir;
 
-    static String metadata(String tenant, String id, int rows) {
+    public static String metadata(String tenant, String id, int rows) {
         return "{\"batch_id\":\"" + id + "\",\"tenant\":\"" + tenant + "\",\"signal\":\"logs\",\"rows\":" + rows + "}";
     }
 
-    static String metadata(String tenant, String id, int rows, int epoch) {
+    public static String metadata(String tenant, String id, int rows, int epoch) {
         return metadata(tenant, id, rows).replace("}", ",\"sender\":\"n1\",\"sender_epoch\":" + epoch + "}");
     }
 
-    static String id(int sequence) {
+    public static String id(int sequence) {
         return "n1-5e0f93aa-3-" + sequence;
     }
 

@@ -18,20 +18,20 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /// Reads and changes the files of a storage node.
-final class StoredFiles {
+public final class StoredFiles {
     private StoredFiles() {}
 
     /// Writes a Parquet file again, with the same rows and metadata.
     ///
     /// @param zoned whether the times have a zone. Files of earlier releases have times without a zone.
-    static void rewrite(Path file, boolean zoned) throws SQLException, IOException {
+    public static void rewrite(Path file, boolean zoned) throws SQLException, IOException {
         Path draft = file.resolveSibling("draft");
         write("select * from " + rows(file), file, draft, zoned, 122_880);
         Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /// The times of each file, as a view needs them.
-    static Map<Path, FileTimes> times(List<Path> files) throws IOException {
+    public static Map<Path, FileTimes> times(List<Path> files) throws IOException {
         Map<Path, FileTimes> times = new LinkedHashMap<>();
         for (Path file : files) {
             times.put(file, FileTimes.of(file, ParquetFooter.read(new FileDisk(), file)));
@@ -39,19 +39,19 @@ final class StoredFiles {
         return times;
     }
 
-    static void flip(Path file, long at, int mask) throws IOException {
+    public static void flip(Path file, long at, int mask) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         bytes[(int) at] ^= (byte) mask;
         Files.write(file, bytes);
     }
 
-    static String rows(Path file) {
+    public static String rows(Path file) {
         return "read_parquet('" + file + "', hive_partitioning = false)";
     }
 
     /// @param like the file that has the columns and metadata
     /// @param groupRows rows in a row group, a multiple of 2048
-    static void write(String query, Path like, Path target, boolean zoned, int groupRows) throws SQLException {
+    public static void write(String query, Path like, Path target, boolean zoned, int groupRows) throws SQLException {
         try (Connection connection = DriverManager.getConnection("jdbc:duckdb:");
                 Statement statement = connection.createStatement()) {
             statement.execute("set TimeZone = 'UTC'");

@@ -36,14 +36,14 @@ import java.util.List;
 /// Each minute has for each service: a log record, a span of 10 ms (`cart`) or 200 ms (`checkout`), a point of the
 /// gauge `queue.length`, which is alternately the int 4 and the double 1.5, and a point of the counter `requests`, which
 /// grows by 60.
-final class StoredIncident {
+public final class StoredIncident {
     static final int MINUTES = 30;
     static final int MINUTES_OF_ERRORS = 10;
     private static final long MINUTE = 60_000_000_000L;
 
     private StoredIncident() {}
 
-    static void store(RunningStorage storage) throws Exception {
+    public static void store(RunningStorage storage) throws Exception {
         // The latest row is half a minute old, so that a slow test does not move rows out of its ranges.
         long now = RunningStorage.CLOCKS.wallNanos() - MINUTE / 2;
         int sequence = 0;
@@ -65,7 +65,7 @@ final class StoredIncident {
     }
 
     /// Stores log records with these times, and with the time as body.
-    static void storeLogs(RunningStorage storage, int sequence, List<Instant> times) throws Exception {
+    public static void storeLogs(RunningStorage storage, int sequence, List<Instant> times) throws Exception {
         storeRecords(
                 storage,
                 sequence,
@@ -76,7 +76,7 @@ final class StoredIncident {
                         .toList());
     }
 
-    static void storeRecords(RunningStorage storage, int sequence, List<LogRecord.Builder> records) throws Exception {
+    public static void storeRecords(RunningStorage storage, int sequence, List<LogRecord.Builder> records) throws Exception {
         Reading rows = new Reading(Signal.LOGS);
         rows.reader.judgeTimes(false);
         for (LogRecord.Builder record : records) {

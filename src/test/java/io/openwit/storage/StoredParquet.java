@@ -8,6 +8,7 @@ import io.openwit.columnar.Sealer;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.storage.config.StorageConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,13 +16,13 @@ import java.util.List;
 import java.util.Map;
 
 /// Parquet files that a storage node has written.
-final class StoredParquet {
+public final class StoredParquet {
     private static final int BATCH_ROWS = 10_000;
 
     private StoredParquet() {}
 
     /// Sends the batches to a storage node and returns the only Parquet file.
-    static Path file(Path home, Signal signal, List<Batch> batches) throws Exception {
+    public static Path file(Path home, Signal signal, List<Batch> batches) throws Exception {
         int rows = batches.stream().mapToInt(batch -> batch.header().rows()).sum();
         StorageConfig config = RunningStorage.config(home).withFlush(Duration.ofHours(1), rows);
         try (RunningStorage storage = RunningStorage.start(config);

@@ -1,21 +1,21 @@
 package io.openwit.admin.api;
 
-import static io.openwit.storage.QueryFailedException.Reason.BUSY;
-import static io.openwit.storage.QueryFailedException.Reason.FAILED;
-import static io.openwit.storage.QueryFailedException.Reason.TOO_LARGE;
+import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
+import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
+import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminApi.Format;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.admin.QueryRefusedException;
 import io.openwit.columnar.Column;
-import io.openwit.storage.QueryCsv;
-import io.openwit.storage.QueryFailedException;
-import io.openwit.storage.QueryJson;
-import io.openwit.storage.QueryTable;
-import io.openwit.storage.RowSink;
-import io.openwit.storage.SqlQuery;
-import io.openwit.storage.Visible;
+import io.openwit.storage.sql.QueryCsv;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryJson;
+import io.openwit.storage.sql.QueryTable;
+import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;

@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.openwit.model.FairShares;
+import io.openwit.fairness.FairShares;
 import io.openwit.model.TenantId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,6 +2,7 @@ package io.openwit.source.http;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.openwit.fairness.FairShares;
 import io.openwit.gateway.Authentication;
 import io.openwit.gateway.BodyRefusedException;
 import io.openwit.gateway.Caller;
@@ -14,7 +15,6 @@ import io.openwit.gateway.Peer;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.RequestBody;
 import io.openwit.gateway.TooLargeToShowException;
-import io.openwit.model.FairShares;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Signal;

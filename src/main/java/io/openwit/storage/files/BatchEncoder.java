@@ -1,0 +1,150 @@
+package io.openwit.storage.files;
+
+import io.openwit.columnar.IpcCheck;
+import io.openwit.columnar.SealedColumns;
+import io.openwit.disk.Disk;
+import io.openwit.disk.DiskFile;
+import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
+import io.openwit.parquet.ExpandedSize;
+import io.openwit.parquet.ParquetFooter;
+import io.openwit.parquet.ParquetWriter;
+import io.openwit.parquet.RowGroups;
+import io.openwit.parquet.RowGroups.Guard;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Writes batches of a landing file as a Parquet file. It reuses its memory. Not thread-safe.
+public final class BatchEncoder {
+    private static final Logger LOG = Logger.getLogger(BatchEncoder.class.getName());
+
+    /// After a batch with more bytes, which only other programs send, the memory is released and not used again.
+    private static final long LARGE_BATCH_BYTES = 8L << 20;
+
+    private final LandedRows.Memory sealedRows = new LandedRows.Memory();
+    private ParquetWriter.Memory columns = new ParquetWriter.Memory();
+    private ExpandedSize.Meter meter = new ExpandedSize.Meter();
+    private boolean hadLargeBatch;
+
+    private final Disk disk;
+    private final Guard guard;
+
+    public BatchEncoder(Disk disk, Guard guard) {
+        this.disk = disk;
+        this.guard = guard;
+    }
+
+    /// Supplies the path for each attempt to write a file. An attempt that fails deletes its path.
+    public interface Target {
+        Path prepare() throws IOException;
+    }
+
+    /// A complete file, and the batches in it.
+    public record Encoded(ParquetFooter footer, BatchRanges batches) {}
+
+    /// Takes a batch that cannot be written.
+    public interface Refused {
+        void take(LandedBatch batch, Exception cause) throws IOException;
+    }
+
+    /// Begins to read a landing file. Only one can be read at a time.
+    ///
+    /// @param in the open file, which the caller closes
+    public LandedRows rowsOf(Path landing, DiskFile in) {
+        return new LandedRows(landing, in, sealedRows);
+    }
+
+    /// Writes the batches that can be written, and reports the others. The caller must force the file.
+    ///
+    /// @param landed the landing file with the batches
+    /// @param batches of this signal
+    /// @return empty if no batch can be written; then there is no file
+    /// @throws IOException the landing file cannot be read, or the new file cannot be written
+    public Optional<Encoded> write(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches, Refused refused)
+            throws IOException {
+        try {
+            return encode(target, signal, landed, batches);
+        } catch (MalformedBatchException | RuntimeException e) {
+            LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", String.valueOf(e));
+        }
+        List<LandedBatch> good = new ArrayList<>();
+        for (LandedBatch batch : batches) {
+            try {
+                encode(target, signal, landed, List.of(batch));
+                good.add(batch);
+            } catch (MalformedBatchException | RuntimeException e) {
+                refused.take(batch, e);
+            }
+        }
+        try {
+            return encode(target, signal, landed, good);
+        } catch (MalformedBatchException | RuntimeException e) {
+            throw new IOException("batches can be written alone, but not together: " + e.getMessage(), e);
+        }
+    }
+
+    private Optional<Encoded> encode(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches)
+            throws IOException, MalformedBatchException {
+        if (batches.isEmpty()) {
+            return Optional.empty();
+        }
+        BatchRanges ids = new BatchRanges();
+        landed.clear();
+        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), signal, columns)) {
+            RowGroups groups = new RowGroups(out, guard);
+            for (LandedBatch batch : batches) {
+                batch.names().forEach(ids::add);
+                add(signal, landed, batch, groups);
+            }
+            groups.write();
+            landed.clear();
+            return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
+        } finally {
+            if (hadLargeBatch) {
+                columns = new ParquetWriter.Memory();
+                meter = new ExpandedSize.Meter();
+                hadLargeBatch = false;
+            }
+        }
+    }
+
+    private void add(Signal signal, LandedRows landed, LandedBatch batch, RowGroups groups)
+            throws IOException, MalformedBatchException {
+        ParquetWriter.Batch rows = read(signal, landed, batch);
+        if (!groups.hasRoomFor(rows)) {
+            groups.write();
+            landed.clear();
+            // Clearing has given up the memory of this batch too.
+            rows = read(signal, landed, batch);
+        }
+        groups.add(rows, batch.sealedBytes());
+        if (groups.isFull()) {
+            groups.write();
+            landed.clear();
+        }
+    }
+
+    private ParquetWriter.Batch read(Signal signal, LandedRows landed, LandedBatch batch)
+            throws IOException, MalformedBatchException {
+        ByteBuffer sealed = landed.read(batch);
+        long opened = IpcCheck.openedBytes(sealed);
+        hadLargeBatch |= opened > LARGE_BATCH_BYTES;
+        SealedColumns rows = columns(signal, batch, sealed);
+        return new ParquetWriter.Batch(batch.id(), rows, meter.measure(signal, rows, opened));
+    }
+
+    private static SealedColumns columns(Signal signal, LandedBatch batch, ByteBuffer sealed)
+            throws MalformedBatchException {
+        SealedColumns columns = SealedColumns.of(signal, sealed);
+        if (columns.rows() != batch.rows()) {
+            throw new MalformedBatchException("it has " + columns.rows() + " rows, expected " + batch.rows());
+        }
+        return columns;
+    }
+}

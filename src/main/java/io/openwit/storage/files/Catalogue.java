@@ -1,0 +1,343 @@
+package io.openwit.storage.files;
+
+import io.openwit.fairness.FairShares;
+import io.openwit.model.Bell;
+import io.openwit.model.Clocks;
+import io.openwit.model.TenantId;
+import io.openwit.telemetry.Metrics;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// What is changing in storage: the landing files that are not yet converted, and the Parquet files that are on the
+/// disk but must not be read, because they are unfinished or replaced. A [View] sees each stored row in exactly one
+/// file.
+///
+/// Thread-safe. No file is read or written under its lock.
+public final class Catalogue {
+    /// Partitions that wait for the keeper's next look. Further ones are merged after the next change or start.
+    private static final int MAX_CHANGED = 65_536;
+
+    private final Metrics metrics;
+    private final Clocks clocks;
+    private final Bell closedBell = new Bell();
+    private final AtomicLong numbers = new AtomicLong(1);
+    private final FileCount count;
+
+    private final TreeMap<Long, LandedFile> pending = new TreeMap<>();
+    private final FairShares pendingOfTenants;
+    private long pendingRows;
+    private long pendingBatches;
+
+    /// The sum of [LandedBatch#countedRows] of all landed batches.
+    private long countedRows;
+
+    /// The batches of the open landing file. Its entry in [#pending] gets them when it is closed.
+    private final List<LandedBatch> openBatches = new ArrayList<>();
+
+    /// The number of the landing file that should be closed before its time; 0 before the first request.
+    private volatile long closeRequest;
+
+    /// Parquet files that are being written.
+    private final Map<Path, DayPartition> unfinished = new HashMap<>();
+
+    /// Replaced or dropped files that wait for their deletion.
+    private final Map<Path, DayPartition> leaving = new LinkedHashMap<>();
+
+    private final Set<View> views = new HashSet<>();
+
+    /// When each partition got its last file, since the last [#takeChanged].
+    private final Map<DayPartition, Long> changedNanos = new LinkedHashMap<>();
+
+    /// The state of some partitions at one moment. The Parquet files that it sees are not deleted until it is closed,
+    /// or until [#keepOnly] has said which of them are read.
+    public final class View implements AutoCloseable {
+        private final Predicate<DayPartition> scope;
+        private final Set<Path> hidden = ConcurrentHashMap.newKeySet();
+
+        /// Null until [#keepOnly]. Guarded by the catalogue.
+        private @Nullable Set<Path> kept;
+
+        private View(Predicate<DayPartition> scope) {
+            this.scope = scope;
+            unfinished.forEach(this::hide);
+            leaving.forEach(this::hide);
+        }
+
+        private void hide(Path path, DayPartition partition) {
+            if (kept == null && scope.test(partition)) {
+                hidden.add(path);
+            }
+        }
+
+        /// Whether a file of the view's partitions belongs to the view. Not valid after [#keepOnly].
+        public boolean sees(Path file) {
+            return !hidden.contains(file);
+        }
+
+        /// Releases all files except these.
+        public void keepOnly(Set<Path> files) {
+            synchronized (Catalogue.this) {
+                kept = files;
+            }
+        }
+
+        private boolean mayRead(Path path, DayPartition partition) {
+            return kept == null ? scope.test(partition) && sees(path) : kept.contains(path);
+        }
+
+        @Override
+        public void close() {
+            synchronized (Catalogue.this) {
+                views.remove(this);
+            }
+        }
+    }
+
+    /// A view, and the landing files of the same moment.
+    public record ViewWithLandings(View view, List<LandedFile> pending) {}
+
+    Catalogue(Metrics metrics, Clocks clocks) {
+        this.metrics = metrics;
+        this.clocks = clocks;
+        pendingOfTenants = new FairShares(clocks);
+        count = new FileCount(metrics);
+    }
+
+    /// The number for a new landing or Parquet file.
+    public long nextNumber() {
+        return numbers.getAndIncrement();
+    }
+
+    /// Makes later numbers higher than that of a file on the disk.
+    void noteNumber(long number) {
+        numbers.accumulateAndGet(number + 1, Math::max);
+    }
+
+    // --- landing files
+
+    /// Adds a landing file, either a new one without batches, or a closed one left by an earlier run.
+    public synchronized void add(LandedFile landing) {
+        pending.put(landing.number(), landing);
+        countPending(landing.batches());
+    }
+
+    /// Adds batches to the open landing file. The batches must already be forced to disk.
+    public synchronized void landed(long number, List<LandedBatch> batches) {
+        LandedFile landing = pending.get(number);
+        if (landing == null || landing.closed()) {
+            throw new IllegalStateException("batches landed in a closed file: " + number);
+        }
+        openBatches.addAll(batches);
+        countPending(batches);
+    }
+
+    /// Asks the lander to close a landing file before its time.
+    public void requestClose(long number) {
+        closeRequest = number;
+    }
+
+    public boolean isCloseRequested(long number) {
+        return closeRequest == number;
+    }
+
+    public synchronized void close(long number) {
+        pending.computeIfPresent(number, (key, open) -> withOpenBatches(open, true));
+        openBatches.clear();
+        closedBell.ring();
+    }
+
+    private LandedFile withOpenBatches(LandedFile open, boolean closed) {
+        return new LandedFile(open.number(), open.file(), List.copyOf(openBatches), open.openedNanos(), closed, false);
+    }
+
+    /// Waits until a landing file is closed, for at most `maxNanos`. Called only by the converter's thread.
+    public void awaitClosed(long maxNanos) {
+        closedBell.await(maxNanos);
+    }
+
+    /// The oldest closed landing file. Files are converted in this order because a batch can be in two of them after a
+    /// crash. The copy in the older file counts, and it must be in Parquet before the younger file is deleted.
+    public synchronized Optional<LandedFile> oldestClosed() {
+        return pending.values().stream().findFirst().filter(LandedFile::closed);
+    }
+
+    public synchronized boolean isPending(long number) {
+        return pending.containsKey(number);
+    }
+
+    /// Removes damaged batches from a closed landing file.
+    ///
+    /// @return the file without them
+    public synchronized LandedFile lose(LandedFile landing, Set<LandedBatch> damaged) {
+        List<LandedBatch> rest = landing.batches().stream().filter(batch -> !damaged.contains(batch)).toList();
+        LandedFile left = new LandedFile(landing.number(), landing.file(), rest, landing.openedNanos(), true, true);
+        pending.put(landing.number(), left);
+        uncountPending(damaged);
+        return left;
+    }
+
+    /// Replaces a landing file by its Parquet files in one atomic step.
+    public synchronized void converted(long number, List<ParquetFile> parquet) {
+        LandedFile landing = pending.remove(number);
+        if (landing == null) {
+            throw new IllegalStateException("converted twice: " + number);
+        }
+        parquet.forEach(this::finish);
+        uncountPending(landing.batches());
+    }
+
+    /// Rows that are on disk but not yet in Parquet.
+    public synchronized long pendingRows() {
+        return pendingRows;
+    }
+
+    /// Whether more rows of the tenant may land. Tenants share the limit, so that the flood of one does not make the
+    /// others wait until it is in Parquet.
+    ///
+    /// @param maxRows that may wait for conversion to Parquet, counted as in [LandedBatch#countedRows]
+    public synchronized boolean admits(TenantId tenant, long maxRows) {
+        long free = maxRows - countedRows;
+        return free >= 0 && pendingOfTenants.admits(tenant, 0, free);
+    }
+
+    /// Updates the metric for the age of the oldest landing file. The caller repeats this, because the age grows most
+    /// while nothing else happens.
+    public synchronized void publishAge() {
+        long nanos = pending.isEmpty() ? 0 : clocks.monotonicNanos() - pending.firstEntry().getValue().openedNanos();
+        metrics.storagePendingSeconds.set(nanos / 1e9);
+    }
+
+    private void countPending(List<LandedBatch> batches) {
+        for (LandedBatch batch : batches) {
+            pendingOfTenants.take(batch.tenant(), batch.countedRows());
+            countedRows += batch.countedRows();
+            pendingRows += batch.rows();
+        }
+        setPendingBatches(pendingBatches + batches.size());
+    }
+
+    private void uncountPending(Collection<LandedBatch> batches) {
+        for (LandedBatch batch : batches) {
+            pendingOfTenants.give(batch.tenant(), batch.countedRows());
+            countedRows -= batch.countedRows();
+            pendingRows -= batch.rows();
+        }
+        setPendingBatches(pendingBatches - batches.size());
+    }
+
+    private void setPendingBatches(long batches) {
+        pendingBatches = batches;
+        metrics.storagePendingRows.set((double) pendingRows);
+        metrics.storagePendingBatches.set((double) batches);
+    }
+
+    // --- Parquet files
+
+    /// Hides a file that is about to be written, also from the views that exist.
+    synchronized void reserve(Path path, DayPartition partition) {
+        unfinished.put(path, partition);
+        views.forEach(view -> view.hide(path, partition));
+    }
+
+    /// Gives up a reserved file, unless it is finished. It is deleted if it exists.
+    public synchronized void abandon(Path path) {
+        DayPartition partition = unfinished.remove(path);
+        if (partition != null) {
+            leave(path, partition);
+        }
+    }
+
+    /// Replaces files by a reserved one that has their rows, in one atomic step.
+    public synchronized void merged(Collection<Path> sources, ParquetFile merged) {
+        finish(merged);
+        remove(merged.partition(), sources);
+    }
+
+    /// Hides files from later views. They are deleted when no view may read them.
+    public synchronized void remove(DayPartition partition, Collection<Path> files) {
+        count.add(partition, (int) -files.stream().filter(path -> !leaving.containsKey(path)).count());
+        files.forEach(path -> leave(path, partition));
+    }
+
+    /// Notes that a file of the partition has become a gap.
+    synchronized void lost(DayPartition partition) {
+        count.add(partition, -1);
+    }
+
+    private void finish(ParquetFile file) {
+        unfinished.remove(file.path());
+        count.add(file.partition(), 1);
+        if (changedNanos.size() < MAX_CHANGED) {
+            changedNanos.put(file.partition(), clocks.monotonicNanos());
+        }
+    }
+
+    private void leave(Path path, DayPartition partition) {
+        leaving.put(path, partition);
+        metrics.storageLeavingFiles.set((double) leaving.size());
+    }
+
+    synchronized boolean isLeaving(Path path) {
+        return leaving.containsKey(path);
+    }
+
+    public synchronized boolean hasLeaving(Predicate<DayPartition> partitions) {
+        return leaving.values().stream().anyMatch(partitions);
+    }
+
+    /// The replaced and dropped files that no view may read.
+    public synchronized Map<Path, DayPartition> deletable() {
+        Map<Path, DayPartition> unread = new LinkedHashMap<>(leaving);
+        views.forEach(view -> unread.entrySet().removeIf(file -> view.mayRead(file.getKey(), file.getValue())));
+        return unread;
+    }
+
+    public synchronized void deleted(Set<Path> files) {
+        leaving.keySet().removeAll(files);
+        metrics.storageLeavingFiles.set((double) leaving.size());
+    }
+
+    /// The partitions that have got a new file since the last call, each with the monotonic time of its last one.
+    public synchronized Map<DayPartition, Long> takeChanged() {
+        Map<DayPartition, Long> taken = new LinkedHashMap<>(changedNanos);
+        changedNanos.clear();
+        return taken;
+    }
+
+    /// @param scope the partitions that the caller will look at
+    public synchronized View view(Predicate<DayPartition> scope) {
+        View view = new View(scope);
+        views.add(view);
+        return view;
+    }
+
+    public synchronized ViewWithLandings viewWithLandings(Predicate<DayPartition> scope) {
+        List<LandedFile> landed = pending.values().stream()
+                .map(landing -> landing.closed() ? landing : withOpenBatches(landing, false))
+                .toList();
+        return new ViewWithLandings(view(scope), landed);
+    }
+
+    /// A view of a partition whose files the caller counts and reports to [FileCount#found].
+    public synchronized View viewToCount(DayPartition partition) {
+        count.reset(partition);
+        return view(partition::equals);
+    }
+
+    public FileCount count() {
+        return count;
+    }
+}

@@ -1,0 +1,74 @@
+package io.openwit.storage.files;
+
+import io.openwit.telemetry.Alarm;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Acknowledged rows that are missing because their file is damaged. A note in `quarantine/` describes the gap:
+///
+/// ```
+/// openwit missing 2
+/// storage-parquet-damaged                                    the alarm
+/// …/0000000016.parquet is damaged: its body has crc …        what was found
+/// tenant=acme/signal=logs/day=2026-01-01 n1-5e0f93aa-3:1-9   a line for each partition, with `?` for unknown batches
+/// ?                                                          if rows of any partition may be missing
+/// crc32c 0a1b2c3d
+/// ```
+///
+/// @param batches the missing batches of each partition; empty where they are not known
+/// @param isAnywhere whether further rows of unknown partitions are missing
+public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches, boolean isAnywhere) {
+    static final String KIND = "missing";
+
+    private static final String UNKNOWN = "?";
+
+    static Gap of(Alarm alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
+        return new Gap(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
+    }
+
+    public static Gap of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
+        SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
+        for (LandedBatch batch : lost) {
+            BatchRanges its = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
+                    .orElseThrow();
+            // A copy from another node has another id, but the same origin.
+            its.add(batch.names().getLast());
+        }
+        return new Gap(alarm, finding, batches, isAnywhere);
+    }
+
+    /// Whether storage can tell by itself when all rows are back.
+    boolean isExact() {
+        return !isAnywhere && batches.values().stream().allMatch(Optional::isPresent);
+    }
+
+    List<String> lines() {
+        List<String> lines = new ArrayList<>(List.of(alarm.label(), finding.replaceAll("\\p{Cntrl}+", " ")));
+        batches.forEach((partition, its) -> lines.add(partition + " " + its.map(BatchRanges::encoded).orElse(UNKNOWN)));
+        if (isAnywhere) {
+            lines.add(UNKNOWN);
+        }
+        return lines;
+    }
+
+    static Gap parse(List<String> lines) {
+        SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
+        for (String line : lines.subList(2, lines.size())) {
+            if (!line.equals(UNKNOWN)) {
+                int space = line.indexOf(' ');
+                batches.put(
+                        DayPartition.parse(line.substring(0, space)),
+                        Optional.of(line.substring(space + 1))
+                                .filter(text -> !text.equals(UNKNOWN))
+                                .map(BatchRanges::decode));
+            }
+        }
+        return new Gap(
+                Alarm.ofLabel(lines.get(0)), lines.get(1), batches, lines.size() > 2 && lines.getLast().equals(UNKNOWN));
+    }
+}

@@ -1,0 +1,125 @@
+package io.openwit.storage.files;
+
+import io.openwit.model.BatchId;
+import io.openwit.model.Origin;
+import io.openwit.storage.files.BatchRanges.Run;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Tells exactly whether a batch is stored. A watermark would lose batches that arrive late and store repeated ones
+/// twice. Thread-safe.
+///
+/// A batch is known under each of its [LandedBatch#names], and only as long as its rows are there: in a landing file,
+/// in a Parquet file of its partition, or in quarantine. So a batch whose file was damaged or dropped can be restored.
+///
+/// The names of landed batches are in memory. Their number is limited by the rows that may wait for conversion. Each
+/// Parquet file lists its batches, and [BatchFilter] spares new batches a look at these lists.
+public final class KnownBatches {
+    private final Layout layout;
+    private final Catalogue catalogue;
+    private final ParquetFiles parquet;
+    private final BatchFilter filter;
+    private final StorageQuarantine quarantine;
+
+    /// The number of the landing file of each name. A name leaves only after its Parquet file has become visible.
+    private final Map<BatchId, Long> landed = new ConcurrentHashMap<>();
+
+    /// Whether storage had a batch before.
+    public enum Copy {
+        /// The batch is new.
+        FIRST,
+        /// The batch has come again with the same id.
+        AGAIN,
+        /// The batch has come from another ingest node before.
+        OTHER_NODE
+    }
+
+    KnownBatches(
+            Layout layout,
+            Catalogue catalogue,
+            ParquetFiles parquet,
+            BatchFilter filter,
+            StorageQuarantine quarantine) {
+        this.layout = layout;
+        this.catalogue = catalogue;
+        this.parquet = parquet;
+        this.filter = filter;
+        this.quarantine = quarantine;
+    }
+
+    /// @throws IOException a file cannot be read, so the answer is unknown
+    public Copy copyOf(BatchId id, Optional<Origin> origin, DayPartition partition) throws IOException {
+        if (landed.containsKey(id) || filter.mayContain(id) && (quarantine.has(id) || isInParquet(id, partition))) {
+            return Copy.AGAIN;
+        }
+        return origin.isPresent() && hasWholeCopy(origin.get(), partition) ? Copy.OTHER_NODE : Copy.FIRST;
+    }
+
+    private boolean hasWholeCopy(Origin origin, DayPartition partition) throws IOException {
+        if (landed.containsKey(origin.name())) {
+            return true;
+        }
+        if (!filter.mayContain(origin.name())) {
+            return false;
+        }
+        if (origin.isWhole()) {
+            return isInParquet(origin.name(), partition);
+        }
+        // The rows that were removed from this copy may be the newest, so the whole copy may be in a later day.
+        for (DayPartition later : layout.partitions(partition.tenant(), partition.signal())) {
+            if (!later.day().isBefore(partition.day()) && isInParquet(origin.name(), later)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isInParquet(BatchId name, DayPartition partition) throws IOException {
+        try (Catalogue.View view = catalogue.view(partition::equals)) {
+            return parquet.has(parquet.list(partition, view), name);
+        }
+    }
+
+    /// Whether batches of all these names are stored.
+    boolean hasAll(DayPartition partition, BatchRanges names) throws IOException {
+        BatchRanges stored = new BatchRanges();
+        landed.keySet().stream().filter(names::contains).forEach(stored::add);
+        try (Catalogue.View view = catalogue.view(partition::equals)) {
+            stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
+        }
+        return stored.containsAll(names);
+    }
+
+    /// Whether [#hasTaken] can tell at the moment.
+    public boolean remembersAll() {
+        return filter.isComplete();
+    }
+
+    /// Whether this storage has ever taken the batch, even if retention has dropped it since.
+    public boolean hasTaken(BatchId name) throws IOException {
+        return landed.containsKey(name) || filter.mayContain(name);
+    }
+
+    /// Whether [#hasTaken] may have forgotten the batch, because all its neighbours were dropped too.
+    public boolean mayHaveForgotten(BatchId name) throws IOException {
+        return filter.mayHaveDeleted(name);
+    }
+
+    /// Whether [#hasTaken] is true for any batch of this run.
+    public boolean hasTakenAny(Run run) throws IOException {
+        return landed.keySet().stream().anyMatch(id -> Run.of(id).equals(run)) || filter.hasPages(run);
+    }
+
+    /// @param file the number of the batch's landing file
+    public void addLanded(long file, LandedBatch batch) {
+        batch.names().forEach(name -> landed.put(name, file));
+    }
+
+    /// Removes batches of a landing file. Those that are not in Parquet or in quarantine become unknown.
+    public void removeLanded(long file, Collection<LandedBatch> batches) {
+        batches.forEach(batch -> batch.names().forEach(name -> landed.remove(name, file)));
+    }
+}

@@ -1,0 +1,160 @@
+package io.openwit.storage.files;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.disk.Disk;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// The data directory of storage, on its disk. Thread-safe.
+///
+/// ```
+/// landing/0000000017.land     acknowledged batches that are not yet in Parquet
+/// parquet/PARTITION/          converted batches, such as 0000000016.parquet; see [DayPartition]
+/// checksums/PARTITION/        checksums of the Parquet files of earlier releases
+/// expected/                   a mark for each file that must exist; see [ExpectedFiles]
+/// known/                      one bit for each converted batch; see [BatchFilter]
+/// quarantine/                 damaged files, batches that could not be converted, and notes on missing rows
+/// senders, started            highest epoch of each sender of batches, and of each node that has told its start
+/// retention                   first day that has not been dropped
+/// scrub                       how far the scrub has come
+/// attempts                    work at which a process has died
+/// lock                        locked while a process uses the directory
+/// tmp/                        temporary files; emptied at every start
+/// ```
+///
+/// @param root an absolute path
+public record Layout(Disk disk, Path root) {
+    private static final Logger LOG = Logger.getLogger(Layout.class.getName());
+
+    public Path landing() {
+        return root.resolve("landing");
+    }
+
+    public Path parquet() {
+        return root.resolve("parquet");
+    }
+
+    public Path directory(DayPartition partition) {
+        return parquet().resolve(partition.toString());
+    }
+
+    /// The file with the checksums of a Parquet file that has none of its own.
+    Path checksumsOf(Path parquetFile) {
+        return root.resolve("checksums").resolve(parquet().relativize(parquetFile) + ".crc");
+    }
+
+    public Path known() {
+        return root.resolve("known");
+    }
+
+    public Path quarantine() {
+        return root.resolve("quarantine");
+    }
+
+    public Path temporary() {
+        return root.resolve("tmp");
+    }
+
+    public ExpectedFiles expected() {
+        return new ExpectedFiles(disk, root);
+    }
+
+    /// Whether the partition has or should have a directory.
+    public boolean has(DayPartition partition) {
+        return disk.exists(directory(partition)) || disk.exists(expected().mirror(directory(partition)));
+    }
+
+    /// The tenants that have or had Parquet files.
+    public List<TenantId> tenants() throws IOException {
+        return values(parquet(), "tenant=", TenantId::new);
+    }
+
+    /// The partitions of a tenant's signal that have or should have a directory, oldest first.
+    public List<DayPartition> partitions(TenantId tenant, Signal signal) throws IOException {
+        Path days = parquet().resolve("tenant=" + tenant).resolve("signal=" + signal.label());
+        return values(days, "day=", day -> new DayPartition(tenant, signal, LocalDate.parse(day)));
+    }
+
+    private <T extends Comparable<T>> List<T> values(Path directory, String prefix, Function<String, T> parser)
+            throws IOException {
+        List<T> values = new ArrayList<>();
+        for (String name : expectedNames(directory)) {
+            try {
+                if (name.startsWith(prefix)) {
+                    values.add(parser.apply(name.substring(prefix.length())));
+                }
+            } catch (IllegalArgumentException | DateTimeException e) {
+                LOG.log(Level.FINE, "not a directory of storage: {0}", directory.resolve(name));
+            }
+        }
+        values.sort(null);
+        return values;
+    }
+
+    /// The names in a directory, sorted; none if there is no such directory.
+    List<String> names(Path directory) throws IOException {
+        try {
+            return disk.list(directory);
+        } catch (NoSuchFileException | NotDirectoryException e) {
+            return List.of();
+        }
+    }
+
+    /// The names that a directory has or should have, sorted.
+    List<String> expectedNames(Path directory) throws IOException {
+        SortedSet<String> all = new TreeSet<>();
+        names(expected().mirror(directory)).forEach(mark -> all.add(ExpectedFiles.fileName(mark)));
+        all.addAll(names(directory));
+        return List.copyOf(all);
+    }
+
+    /// Deletes the directories of a partition that has no files.
+    public void deleteIfEmpty(DayPartition partition) throws IOException {
+        deleteIfEmpty(expected().mirror(directory(partition)));
+        deleteIfEmpty(directory(partition));
+    }
+
+    /// Deletes a directory if it is there and empty.
+    void deleteIfEmpty(Path directory) throws IOException {
+        try {
+            if (disk.isDirectory(directory)) {
+                disk.delete(directory);
+            }
+        } catch (DirectoryNotEmptyException e) {
+            LOG.log(Level.FINEST, "directory still has files: {0}", directory);
+        }
+    }
+
+    /// Deletes everything below a directory.
+    void empty(Path directory) throws IOException {
+        for (String name : names(directory)) {
+            if (disk.isDirectory(directory.resolve(name))) {
+                empty(directory.resolve(name));
+            }
+            disk.delete(directory.resolve(name));
+        }
+    }
+
+    public static String nameOf(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    public static Path directoryOf(Path file) {
+        return requireNonNull(file.getParent());
+    }
+}

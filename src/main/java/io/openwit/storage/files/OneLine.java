@@ -1,0 +1,13 @@
+package io.openwit.storage.files;
+
+/// Shortens a text from a library or a user to one line, for an alarm or an error message.
+public final class OneLine {
+    private static final int MAX_CHARS = 300;
+
+    private OneLine() {}
+
+    public static String of(String message) {
+        String line = message.lines().findFirst().orElse("").replaceAll("\\p{Cntrl}", " ");
+        return line.length() <= MAX_CHARS ? line : line.substring(0, MAX_CHARS) + "…";
+    }
+}

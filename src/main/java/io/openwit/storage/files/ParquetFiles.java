@@ -1,0 +1,330 @@
+package io.openwit.storage.files;
+
+import io.openwit.disk.DamagedFileException;
+import io.openwit.model.BatchId;
+import io.openwit.parquet.ParquetFooter;
+import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the Parquet files of a partition when they are needed, and takes damaged ones out of service. Thread-safe.
+///
+/// The directories and [ExpectedFiles] are the only lists of the files. Neither a start nor the heap therefore depends
+/// on how many there are.
+public final class ParquetFiles {
+    private static final Logger LOG = Logger.getLogger(ParquetFiles.class.getName());
+
+    private final Layout layout;
+    private final Catalogue catalogue;
+    private final FileChecks checks;
+    private final Gaps gaps;
+    private final StorageQuarantine quarantine;
+    private final Telemetry telemetry;
+    private final FileCache cache;
+
+    /// The file that the alarm names because it could be neither read nor moved away.
+    private final AtomicReference<@Nullable Path> unreadable = new AtomicReference<>();
+
+    private interface Reading<T> {
+        T run() throws IOException;
+    }
+
+    /// The metadata of a file, with its batches.
+    public record Described(ParquetFile file, BatchRanges batches) {}
+
+    ParquetFiles(
+            Layout layout,
+            Catalogue catalogue,
+            FileChecks checks,
+            Gaps gaps,
+            StorageQuarantine quarantine,
+            Telemetry telemetry) {
+        this.layout = layout;
+        this.catalogue = catalogue;
+        this.checks = checks;
+        this.gaps = gaps;
+        this.quarantine = quarantine;
+        this.telemetry = telemetry;
+        cache = new FileCache(telemetry.metrics());
+    }
+
+    /// The paths of the files that the view sees, oldest first, also of those that have disappeared. No file
+    /// is opened.
+    public List<Path> paths(DayPartition partition, Catalogue.View view) throws IOException {
+        return allPaths(partition).stream().filter(view::sees).toList();
+    }
+
+    private List<Path> allPaths(DayPartition partition) throws IOException {
+        Path directory = layout.directory(partition);
+        List<String> names = layout.expectedNames(directory).stream().filter(ParquetFile::isFileName).toList();
+        if (!names.isEmpty()) {
+            catalogue.noteNumber(LandedFile.numberOf(names.getLast()));
+        }
+        return names.stream().map(directory::resolve).toList();
+    }
+
+    /// The path for a new file, with a higher number than all others of the partition. No view sees it until the
+    /// [Catalogue] is told that it is finished.
+    public Path reserve(DayPartition partition) throws IOException {
+        allPaths(partition);
+        Path path = layout.directory(partition).resolve(LandedFile.stem(catalogue.nextNumber()) + ParquetFile.SUFFIX);
+        catalogue.reserve(path, partition);
+        return path;
+    }
+
+    /// The files that the view sees, oldest first. Those whose metadata is damaged become gaps, and are left out.
+    public List<ParquetFile> list(DayPartition partition, Catalogue.View view) throws IOException {
+        Map<Path, ParquetFile> cached = cache.files(partition);
+        SortedSet<Path> expected = new TreeSet<>(paths(partition, view));
+        cached.keySet().stream().filter(view::sees).forEach(expected::add);
+        Set<String> present = new HashSet<>(layout.names(layout.directory(partition)));
+        List<ParquetFile> files = new ArrayList<>();
+        for (Path path : expected) {
+            if (!present.contains(Layout.nameOf(path))) {
+                setAside(partition, path, new NoSuchFileException(path.toString()));
+                continue;
+            }
+            ParquetFile known = cached.get(path);
+            if (known != null) {
+                files.add(known);
+            } else {
+                describe(partition, path).map(Described::file).ifPresent(file -> {
+                    cache.put(file);
+                    files.add(file);
+                });
+            }
+        }
+        Optional<Set<Path>> found = cache.superseded(partition);
+        Set<Path> superseded = found.isPresent() ? found.get() : findSuperseded(partition, files);
+        files.removeIf(file -> superseded.contains(file.path()));
+        return files;
+    }
+
+    /// Finds the files whose batches other files have too. Usually they are the sources of a merge whose process ended
+    /// before it deleted them.
+    private Set<Path> findSuperseded(DayPartition partition, List<ParquetFile> files) throws IOException {
+        Set<Path> superseded = new HashSet<>();
+        Set<ParquetFile> verified = new HashSet<>();
+        List<ParquetFile> later = new ArrayList<>(files);
+        while (later.size() > 1) {
+            ParquetFile file = later.removeFirst();
+            List<ParquetFile> near = later.stream().filter(other -> other.mayHave(file.spans())).toList();
+            BatchRanges own = near.isEmpty() ? new BatchRanges() : batches(file).orElseGet(BatchRanges::new);
+            List<ParquetFile> sharing = new ArrayList<>();
+            for (ParquetFile other : near) {
+                batches(other).filter(own::meets).ifPresent(its -> sharing.add(other));
+            }
+            if (sharing.isEmpty()) {
+                continue;
+            }
+            BatchRanges others = batchesOf(sharing, file.spans());
+            if (others.containsAll(own)) {
+                Optional<ParquetFile> damaged = firstDamaged(sharing, verified);
+                if (damaged.isPresent()) {
+                    // This file may be the only good copy of its rows, so it is judged again without the damaged one.
+                    files.remove(damaged.get());
+                    later.remove(damaged.get());
+                    later.addFirst(file);
+                } else {
+                    superseded.add(file.path());
+                }
+            } else if (own.containsAll(others) && verify(file, true)) {
+                // The file has come back from a backup, after a part of its batches was restored.
+                sharing.forEach(other -> superseded.add(other.path()));
+                later.removeAll(sharing);
+            } else {
+                setAside(partition, file.path(), new DamagedFileException(file.path() + " has batches that "
+                        + Layout.nameOf(sharing.getFirst().path()) + " has too, so rows would count twice"));
+                files.remove(file);
+            }
+        }
+        if (!superseded.isEmpty()) {
+            // The earlier process may have ended before the name of the merged file was on disk.
+            layout.disk().syncDirectory(layout.directory(partition));
+            catalogue.remove(partition, superseded);
+        }
+        cache.putSuperseded(partition, Set.copyOf(superseded));
+        return superseded;
+    }
+
+    /// Reads files whole until one is damaged, and so has become a gap.
+    ///
+    /// @param verified files that are skipped; the files that are read are added
+    private Optional<ParquetFile> firstDamaged(List<ParquetFile> files, Set<ParquetFile> verified) throws IOException {
+        for (ParquetFile file : files) {
+            if (verified.add(file) && !verify(file, true)) {
+                return Optional.of(file);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Gives a mark to each of these files that exists and has none, such as the files of earlier releases.
+    ///
+    /// @param files files of one directory that a view sees
+    public void markAll(List<Path> files) throws IOException {
+        List<Path> unmarked = files.stream()
+                .filter(file -> !layout.expected().has(file) && layout.disk().exists(file))
+                .toList();
+        if (!unmarked.isEmpty()) {
+            layout.disk().syncDirectory(Layout.directoryOf(unmarked.getFirst()));
+            // A file that another thread has just set aside must not get its mark back.
+            synchronized (gaps) {
+                unmarked.stream().filter(layout.disk()::exists).forEach(layout.expected()::addLoosely);
+            }
+        }
+    }
+
+    /// Whether one of the files has a batch of this name.
+    boolean has(List<ParquetFile> files, BatchId name) throws IOException {
+        List<Range> wanted = List.of(Range.of(name));
+        for (ParquetFile file : files) {
+            if (file.mayHave(wanted) && batches(file).filter(its -> its.contains(name)).isPresent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// The batches of those files that may have a batch within the spans.
+    BatchRanges batchesOf(List<ParquetFile> files, List<Range> spans) throws IOException {
+        BatchRanges all = new BatchRanges();
+        for (ParquetFile file : files) {
+            if (file.mayHave(spans)) {
+                batches(file).ifPresent(all::addAll);
+            }
+        }
+        return all;
+    }
+
+    /// @return empty if the file has become a gap
+    Optional<BatchRanges> batches(ParquetFile file) throws IOException {
+        Optional<BatchRanges> batches = cache.batches(file);
+        if (batches.isEmpty()) {
+            batches = describe(file.partition(), file.path()).map(Described::batches);
+            batches.ifPresent(its -> cache.putBatches(file, its));
+        }
+        return batches;
+    }
+
+    /// Reads the metadata of a file that a view sees, past the cache.
+    ///
+    /// @return empty if the file has become a gap
+    public Optional<Described> describe(DayPartition partition, Path path) throws IOException {
+        return read(partition, path, () -> {
+            ParquetFooter footer = checks.readFooter(path);
+            BatchRanges batches = ParquetFile.batches(path, footer);
+            return new Described(ParquetFile.of(path, partition, footer, batches), batches);
+        });
+    }
+
+    /// Verifies the checksums of a file that a view sees.
+    ///
+    /// @param whole whether all bytes are read, or only those of [FileChecks#verifyPartly]
+    /// @return false if the file has become a gap
+    public boolean verify(ParquetFile file, boolean whole) throws IOException {
+        return read(file.partition(), file.path(), () -> {
+                    if (whole) {
+                        checks.verifyWhole(file.path(), file.hasChecksums());
+                    } else {
+                        checks.verifyPartly(file.path(), file.hasChecksums());
+                    }
+                    return true;
+                })
+                .isPresent();
+    }
+
+    /// A failed read may succeed later, so only wrong bytes and a missing file make a gap.
+    private <T> Optional<T> read(DayPartition partition, Path path, Reading<T> reading) throws IOException {
+        try {
+            try {
+                return Optional.of(reading.run());
+            } catch (DamagedFileException | NoSuchFileException e) {
+                setAside(partition, path, e);
+                return Optional.empty();
+            }
+        } catch (IOException e) {
+            unreadable.set(path);
+            telemetry.alarms().raise(Alarm.STORAGE_PARQUET_DAMAGED, path + " cannot be read: "
+                    + OneLine.of(String.valueOf(e.getMessage())) + "; queries that need it fail; if that lasts,"
+                    + " move it away and send its rows again with `openwit archive restore`");
+            throw e;
+        }
+    }
+
+    /// Clears the alarm of an unreadable file if it can be read again, or is gone.
+    public void look() {
+        Path path = unreadable.get();
+        try {
+            if (path != null && layout.disk().exists(path)) {
+                checks.verifyWhole(path, false);
+            }
+            if (path != null && unreadable.compareAndSet(path, null)) {
+                telemetry.alarms().clear(Alarm.STORAGE_PARQUET_DAMAGED);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "still unreadable: {0}", e.getMessage());
+        }
+    }
+
+    private void setAside(DayPartition partition, Path path, IOException finding) throws IOException {
+        // Several threads can find the same damage, and the gap must not close while the file is still in its place.
+        synchronized (gaps) {
+            setAsideOnce(partition, path, finding);
+        }
+    }
+
+    private void setAsideOnce(DayPartition partition, Path path, IOException finding) throws IOException {
+        if (catalogue.isLeaving(path)) {
+            throw new IOException("it was damaged after other files had taken its rows", finding);
+        }
+        String name = partition.tenant() + "." + partition.signal().label() + "." + partition.day() + "."
+                + Layout.nameOf(path) + ".damaged";
+        boolean exists = layout.disk().exists(path);
+        if (exists || !gaps.isOpen(name)) {
+            String text = exists ? OneLine.of(String.valueOf(finding.getMessage())) : path + " has disappeared";
+            gaps.open(name, Gap.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
+            if (exists) {
+                quarantine.keep(path, name);
+            }
+            catalogue.lost(partition);
+        }
+        layout.expected().remove(List.of(path));
+        forget(partition, path);
+    }
+
+    private Optional<BatchRanges> lostBatches(Path path) {
+        try {
+            return Optional.of(ParquetFile.batches(path, checks.readFooter(path)));
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "cannot tell which batches a damaged file had: {0}", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /// Remembers a file that this process has written.
+    public void remember(ParquetFile file) {
+        cache.put(file);
+    }
+
+    /// Forgets a file that is gone or that no view sees.
+    public void forget(DayPartition partition, Path path) throws IOException {
+        cache.remove(partition, path);
+        checks.forget(path);
+    }
+}

@@ -1,0 +1,230 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.disk.Disk;
+import io.openwit.model.Bell;
+import io.openwit.model.Stepper;
+import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Merges small Parquet files ([Compaction]), drops old ones (`Retention`), and closes gaps. Its steps run on the
+/// thread `storage-keeper`.
+///
+/// New queries switch to the merged files atomically. A replaced or dropped file is deleted as soon as no running query
+/// reads it, and the keeper goes on meanwhile.
+public final class ParquetKeeper implements Stepper {
+    private static final Logger LOG = Logger.getLogger(ParquetKeeper.class.getName());
+    private static final long LOOK_NANOS = 10_000_000_000L;
+    private static final long RETRY_NANOS = 60_000_000_000L;
+
+    /// Partitions that one step visits on a tour.
+    private static final int MAX_VISITS = 256;
+
+    private final Store store;
+    private final Disk disk;
+    private final Catalogue catalogue;
+    private final Compaction compaction;
+    private final MergeQueue merges = new MergeQueue();
+    private final long startNanos;
+    private final Bell bell = new Bell();
+
+    /// Visits each partition once after a start: counts and marks its files, and finds those that are not merged.
+    private @Nullable Tour survey;
+
+    /// Visits the days that retention has given up, each time that the first day to keep changes.
+    private @Nullable Tour expiry;
+
+    private LocalDate expiredBefore = LocalDate.MIN;
+    private long nextLookNanos;
+    private long notBeforeNanos;
+
+    public ParquetKeeper(Store store) {
+        this.store = store;
+        disk = store.layout.disk();
+        catalogue = store.catalogue;
+        compaction = new Compaction(store);
+        startNanos = store.clocks.monotonicNanos();
+        nextLookNanos = startNanos;
+        notBeforeNanos = startNanos;
+    }
+
+    /// Deletes replaced files, drops old files, or merges small ones.
+    @Override
+    public boolean step() {
+        long now = store.clocks.monotonicNanos();
+        if (store.isStopping() || now - notBeforeNanos < 0) {
+            return false;
+        }
+        try {
+            // No merge follows a failed deletion, because the file of a failed merge must not overlap with a later one.
+            boolean hasWorked = deleteUnread();
+            if (now - nextLookNanos >= 0) {
+                nextLookNanos = now + LOOK_NANOS;
+                look(now);
+            }
+            hasWorked |= expire();
+            // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
+            survey();
+            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED);
+            return merge(now) || hasWorked;
+        } catch (IOException e) {
+            notBeforeNanos = now + RETRY_NANOS;
+            store.telemetry.alarms().raise(Alarm.STORAGE_COMPACTION_FAILED, "Parquet files cannot be listed or deleted: " + e);
+            return false;
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        bell.await(maxNanos);
+    }
+
+    private boolean deleteUnread() throws IOException {
+        Map<Path, DayPartition> unread = catalogue.deletable();
+        store.layout.expected().remove(unread.keySet());
+        for (Map.Entry<Path, DayPartition> file : unread.entrySet()) {
+            disk.delete(file.getKey());
+            store.parquet.forget(file.getValue(), file.getKey());
+        }
+        for (DayPartition partition : new TreeSet<>(unread.values())) {
+            Path directory = store.layout.directory(partition);
+            if (disk.exists(directory)) {
+                disk.syncDirectory(directory);
+            }
+            if (store.retention.drops(partition.day())) {
+                store.layout.deleteIfEmpty(partition);
+            }
+        }
+        catalogue.deleted(unread.keySet());
+        return !unread.isEmpty();
+    }
+
+    private void look(long now) {
+        try {
+            store.retention.look();
+            store.telemetry.alarms().clear(Alarm.STORAGE_RETENTION_FAILED);
+        } catch (IOException e) {
+            store.telemetry
+                    .alarms()
+                    .raise(Alarm.STORAGE_RETENTION_FAILED, "no days are dropped, because the first day to keep cannot be saved: "
+                            + e.getMessage());
+        }
+        catalogue.takeChanged().forEach(merges::changed);
+        merges.look(now);
+        store.parquet.look();
+        try {
+            store.quarantine.look();
+            store.closeSettledGaps(partition -> true);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "cannot check whether missing rows are back: {0}", e.getMessage());
+        }
+    }
+
+    /// @return whether there was something to drop
+    private boolean expire() throws IOException {
+        LocalDate firstKept = store.retention.firstKept();
+        if (!firstKept.equals(expiredBefore)) {
+            expiry = Tour.oldestFirst(store.layout, store.retention::drops);
+            expiredBefore = firstKept;
+        }
+        Tour tour = expiry;
+        if (tour == null) {
+            return false;
+        }
+        int visits = 0;
+        for (; visits < MAX_VISITS && tour.current().isPresent(); visits++) {
+            drop(tour.current().orElseThrow());
+            tour.advance();
+        }
+        if (visits == 0 && !catalogue.hasLeaving(partition -> store.retention.drops(partition.day()))) {
+            store.retention.deletedBefore(firstKept);
+            expiry = null;
+        }
+        return visits > 0;
+    }
+
+    private void drop(DayPartition partition) throws IOException {
+        List<Path> files;
+        try (Catalogue.View view = catalogue.view(partition::equals)) {
+            files = store.parquet.paths(partition, view);
+        }
+        catalogue.remove(partition, files);
+        if (files.isEmpty()) {
+            store.layout.deleteIfEmpty(partition);
+        } else {
+            LOG.log(Level.INFO, "Parquet files dropped: partition={0} files={1} reason=retention", new Object[] {
+                partition, files.size()
+            });
+        }
+    }
+
+    private void survey() throws IOException {
+        Tour tour = survey != null ? survey : Tour.newestFirst(store.layout);
+        survey = tour;
+        for (int visits = 0; visits < MAX_VISITS && tour.current().isPresent(); visits++) {
+            DayPartition partition = tour.current().orElseThrow();
+            try (Catalogue.View view = catalogue.viewToCount(partition)) {
+                List<Path> files = store.parquet.paths(partition, view);
+                catalogue.count().found(files.size());
+                tour.advance();
+                if (compaction.mayFindWork(files)) {
+                    merges.changed(partition, startNanos);
+                }
+                store.parquet.markAll(files);
+            }
+        }
+        if (tour.current().isEmpty()) {
+            catalogue.count().allCounted();
+        }
+    }
+
+    /// @return whether a partition was due
+    private boolean merge(long now) {
+        Optional<DayPartition> due = merges.takeDue();
+        due.ifPresent(partition -> merge(partition, now));
+        return due.isPresent();
+    }
+
+    private void merge(DayPartition partition, long now) {
+        Path directory = store.layout.directory(partition);
+        String work = "a merge in " + directory;
+        try {
+            if (store.retention.drops(partition.day())) {
+                // A batch has landed just before its day was given up.
+                drop(partition);
+                return;
+            }
+            switch (store.riskyWork.advice(work)) {
+                case RUN -> {
+                    boolean isQuiet = merges.isQuiet(partition, now);
+                    if (store.riskyWork.run(work, () -> compaction.mergeSome(partition, isQuiet))) {
+                        merges.again(partition);
+                    }
+                }
+                case POSTPONE -> merges.retryAt(partition, now + LOOK_NANOS);
+                case GIVE_UP -> {}
+            }
+            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED, directory.toString());
+        } catch (IOException e) {
+            if (!store.isStopping()) {
+                merges.retryAt(partition, now + RETRY_NANOS);
+                store.telemetry
+                        .alarms()
+                        .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
+                                + " cannot be merged: " + OneLine.of(String.valueOf(e.getMessage())));
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.disk.Attempts.Advice;
+import io.openwit.model.Bell;
+import io.openwit.model.Stepper;
+import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.CheckedText;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.ParquetFiles;
+import io.openwit.storage.files.Store;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Reads all Parquet files slowly, so that damage is found while the archive still has the rows. If the `BatchFilter`
+/// is incomplete, a quick pass over the metadata of all files rebuilds it first. Its steps run on the thread
+/// `storage-scrub`.
+public final class Scrub implements Stepper {
+    static final long BYTES_PER_SECOND = 8L << 20;
+
+    private static final Logger LOG = Logger.getLogger(Scrub.class.getName());
+    private static final String KIND = "scrub";
+
+    /// A smaller file counts as this large, because the disk needs time to find it.
+    private static final long MIN_FILE_BYTES = 128L << 10;
+
+    /// A pause follows each pass. It is this many times as long as the pass has read, and at least [#MINUTE_NANOS].
+    private static final int PAUSE_FACTOR = 9;
+
+    private static final long MINUTE_NANOS = 60_000_000_000L;
+
+    /// The scrub makes up for this much of an idle wait. Otherwise it would check small files too slowly.
+    private static final long MAX_CATCH_UP_NANOS = 100_000_000;
+
+    private final Store store;
+    private final Path progress;
+    private final FilterRebuild rebuild;
+    private final Bell bell = new Bell();
+
+    /// Null between two passes.
+    private @Nullable Tour tour;
+
+    /// The files of the tour's current partition that are not checked yet.
+    private final ArrayDeque<Path> files = new ArrayDeque<>();
+
+    /// The runs of the `BatchFilter` that are not checked yet, and the remaining pages of the first run.
+    private final ArrayDeque<String> runs = new ArrayDeque<>();
+
+    private final ArrayDeque<Long> pages = new ArrayDeque<>();
+
+    private long passNanos;
+    private long notBeforeNanos;
+    private long savedNanos;
+
+    public Scrub(Store store) {
+        this.store = store;
+        progress = store.layout.root().resolve(KIND);
+        rebuild = new FilterRebuild(store);
+        notBeforeNanos = store.clocks.monotonicNanos();
+        savedNanos = notBeforeNanos;
+    }
+
+    /// Checks one Parquet file or one page of the filter, if it is time to.
+    @Override
+    public boolean step() {
+        long now = store.clocks.monotonicNanos();
+        if (store.isStopping()) {
+            return false;
+        }
+        if (!store.filter.isComplete() && rebuild.step()) {
+            return true;
+        }
+        if (now - notBeforeNanos < 0) {
+            return false;
+        }
+        try {
+            long nanos = checkNext(now) * 1_000_000_000L / BYTES_PER_SECOND;
+            passNanos += nanos;
+            if (tour != null) {
+                notBeforeNanos = Math.max(notBeforeNanos, now - MAX_CATCH_UP_NANOS) + nanos;
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the scrub continues in a minute: {0}", e.toString());
+            notBeforeNanos = now + MINUTE_NANOS;
+            return false;
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        bell.await(maxNanos);
+    }
+
+    /// @return the number of bytes that the step counts as
+    private long checkNext(long now) throws IOException {
+        Tour current = tour;
+        if (current == null) {
+            begin();
+            return 0;
+        }
+        Optional<DayPartition> partition = current.current();
+        if (partition.isPresent()) {
+            return checkFile(current, partition.get(), now);
+        }
+        if (!runs.isEmpty()) {
+            return checkPage();
+        }
+        store.layout.disk().delete(progress);
+        tour = null;
+        notBeforeNanos = now + Math.max(MINUTE_NANOS, PAUSE_FACTOR * passNanos);
+        store.telemetry.metrics().storageScrubPasses.inc();
+        return 0;
+    }
+
+    /// Begins a pass, or continues that of an earlier run.
+    private void begin() throws IOException {
+        Optional<DayPartition> from = store.quarantine.readOrKeep(
+                progress, KIND, lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
+        Tour next = Tour.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
+        while (from.isPresent() && next.current().filter(its -> its.compareTo(from.get()) < 0).isPresent()) {
+            next.advance();
+        }
+        runs.addAll(store.filter.runs());
+        passNanos = 0;
+        tour = next;
+    }
+
+    private long checkFile(Tour current, DayPartition partition, long now) throws IOException {
+        try (Catalogue.View view = store.catalogue.view(partition::equals)) {
+            if (files.isEmpty()) {
+                files.addAll(store.parquet.paths(partition, view));
+                save(partition, now);
+            }
+            Path file = files.poll();
+            if (files.isEmpty()) {
+                current.advance();
+            }
+            if (file == null || !view.sees(file)) {
+                return 0;
+            }
+            if (!store.layout.expected().has(file) && !store.layout.disk().exists(file)) {
+                // The file was merged or dropped since the partition was listed.
+                return 0;
+            }
+            store.parquet.markAll(List.of(file));
+            String work = "the check of " + file;
+            return store.riskyWork.advice(work) == Advice.RUN
+                    ? Math.max(MIN_FILE_BYTES, store.riskyWork.run(work, () -> check(partition, file)))
+                    : 0;
+        }
+    }
+
+    private long check(DayPartition partition, Path path) throws IOException {
+        Optional<ParquetFile> file = store.parquet.describe(partition, path).map(ParquetFiles.Described::file);
+        if (file.isEmpty() || !store.parquet.verify(file.get(), true)) {
+            return 0;
+        }
+        store.telemetry.metrics().storageScrubBytes.inc(file.get().bytes());
+        for (Range span : file.get().spans()) {
+            if (!store.retention.drops(partition.day())
+                    && !(store.filter.mayContain(span.firstId()) && store.filter.mayContain(span.lastId()))) {
+                store.filter.distrust(store.layout.known() + " lacks batches of " + path);
+            }
+        }
+        return file.get().bytes();
+    }
+
+    /// Notes the partition at which the next start continues. A failure only makes it repeat some work.
+    private void save(DayPartition partition, long now) {
+        if (now - savedNanos >= MINUTE_NANOS) {
+            savedNanos = now;
+            try {
+                store.layout.disk().replace(progress, CheckedText.encode(KIND, List.of(partition.toString())));
+            } catch (IOException e) {
+                LOG.log(Level.FINE, "{0} cannot be written: {1}", new Object[] {progress, e.getMessage()});
+            }
+        }
+    }
+
+    private long checkPage() throws IOException {
+        String run = runs.element();
+        if (pages.isEmpty()) {
+            pages.addAll(store.filter.pageNumbers(run));
+        }
+        Long page = pages.poll();
+        if (pages.isEmpty()) {
+            runs.remove();
+        }
+        if (page != null) {
+            store.filter.check(run, page, pages.isEmpty(), store.retention::hasDeleted);
+        }
+        return MIN_FILE_BYTES;
+    }
+}

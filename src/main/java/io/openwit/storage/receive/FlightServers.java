@@ -1,0 +1,130 @@
+package io.openwit.storage.receive;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The two servers through which storage receives batches: one for other processes, and one for senders in this
+/// process.
+public final class FlightServers {
+    /// Added to `maxBatchBytes` for a message's header and metadata.
+    private static final int MESSAGE_SLACK_BYTES = 1 << 20;
+
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
+
+    /// After this time without traffic, the server sends a keep-alive ping. It closes the connection if there is no
+    /// reply.
+    private static final int KEEP_ALIVE_SECONDS = 60;
+
+    private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 20;
+    private static final int MAX_HEADER_BYTES = 8 << 10;
+
+    /// A message from another process may have any size, so its stream asks for one at a time.
+    private static final int AHEAD = 1;
+
+    /// Batches of this process that a stream may hold, so that the sender need not wait until it is asked for the next
+    /// one. The sender limits their bytes.
+    private static final int AHEAD_INSIDE = 64;
+
+    private final StorageConfig config;
+    private final FlightService service;
+    private final FlightService serviceInside;
+    private final String nameInside = InProcessServerBuilder.generateName();
+    private @Nullable Server server;
+    private @Nullable Server serverInside;
+
+    /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
+    public FlightServers(
+            StorageConfig config,
+            Optional<Predicate<String>> tokens,
+            BatchCheck check,
+            Lander lander,
+            Telemetry telemetry) {
+        this.config = config;
+        service = new FlightService(config, tokens, AHEAD, check, lander, telemetry);
+        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, lander, telemetry);
+    }
+
+    /// Starts the server for other processes.
+    public void start(Executor executor) throws IOException {
+        server = NettyServerBuilder.forAddress(
+                        new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
+                .executor(executor)
+                .addService(service.definition())
+                .maxInboundMessageSize(config.maxBatchBytes() + MESSAGE_SLACK_BYTES)
+                .maxInboundMetadataSize(MAX_HEADER_BYTES)
+                .maxConcurrentCallsPerConnection(config.maxStreams())
+                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .permitKeepAliveWithoutCalls(true)
+                .permitKeepAliveTime(5, TimeUnit.SECONDS)
+                // Without keep-alive, the streams of a sender that has disappeared would count towards the limit
+                // indefinitely.
+                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .build()
+                .start();
+    }
+
+    /// Starts the server for this process.
+    public void startInside(Executor executor) throws IOException {
+        serverInside = InProcessServerBuilder.forName(nameInside)
+                .executor(executor)
+                .addService(serviceInside.definition())
+                .build()
+                .start();
+    }
+
+    public ManagedChannel connectInside() {
+        // The sender's callbacks only put events into a queue, so they need no executor.
+        return InProcessChannelBuilder.forName(nameInside).directExecutor().disableRetry().build();
+    }
+
+    /// The port for other processes, after [#start].
+    public int port() {
+        Server running = server;
+        if (running == null) {
+            throw new IllegalStateException("the Flight server is not running");
+        }
+        return running.getPort();
+    }
+
+    public void checkAccess() {
+        service.checkAccess();
+    }
+
+    /// Stops both servers. Open streams end with UNAVAILABLE.
+    ///
+    /// @param timeout how long to wait for the open streams of a server to end
+    public void stop(Duration timeout) {
+        stop(serverInside, timeout);
+        stop(server, timeout);
+    }
+
+    private static void stop(@Nullable Server running, Duration timeout) {
+        if (running == null) {
+            return;
+        }
+        running.shutdown();
+        try {
+            if (!running.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                running.shutdownNow();
+                running.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            running.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

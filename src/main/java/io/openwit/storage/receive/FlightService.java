@@ -1,0 +1,136 @@
+package io.openwit.storage.receive;
+
+import io.grpc.Grpc;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.openwit.flight.FlightPut;
+import io.openwit.flight.PutMessage;
+import io.openwit.flight.SenderEpoch;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.telemetry.Telemetry;
+import io.openwit.tls.ServerTls;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/// The part of Arrow Flight that a sender of batches needs: `DoPut`, and the action of [EpochService]. All other calls
+/// return UNIMPLEMENTED.
+///
+/// Implemented as a raw gRPC call, because the stock Flight server decodes each batch and does not give access to the
+/// sealed bytes. Source: Apache Arrow, `Flight.proto`; docs/flight.md.
+final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final String BEARER = "Bearer ";
+
+    /// The name of this door in the audit file.
+    private static final String DOOR = "flight";
+
+    private static final String NO_TOKEN = "the token is missing or unknown";
+    private static final Status REVOKED =
+            Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
+
+    private final StorageConfig config;
+    private final Optional<Predicate<String>> tokens;
+    private final int ahead;
+    private final BatchCheck check;
+    private final Lander lander;
+    private final Telemetry telemetry;
+
+    /// The open streams, each with its sender.
+    private final Map<IncomingStream, Sender> streams = new ConcurrentHashMap<>();
+
+    private record Sender(boolean certified, String token, String address) {}
+
+    /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
+    /// @param ahead messages that a stream may have received and not taken yet
+    FlightService(
+            StorageConfig config,
+            Optional<Predicate<String>> tokens,
+            int ahead,
+            BatchCheck check,
+            Lander lander,
+            Telemetry telemetry) {
+        this.config = config;
+        this.tokens = tokens;
+        this.ahead = ahead;
+        this.check = check;
+        this.lander = lander;
+        this.telemetry = telemetry;
+    }
+
+    ServerServiceDefinition definition() {
+        return ServerServiceDefinition.builder(FlightPut.SERVICE)
+                .addMethod(FlightPut.METHOD, this)
+                .addMethod(
+                        SenderEpoch.METHOD,
+                        new EpochService((call, headers) -> sender(call, headers).isPresent(), lander))
+                .build();
+    }
+
+    /// The TLS of this door, if it uses any.
+    ServerCredentials credentials() {
+        return config.tls()
+                .map(tls -> tls.forGrpc(DOOR, telemetry.audit()))
+                .orElseGet(InsecureServerCredentials::create);
+    }
+
+    /// Checks the certificate or the token before any message is read.
+    @Override
+    public ServerCall.Listener<PutMessage> startCall(ServerCall<PutMessage, byte[]> call, Metadata headers) {
+        Optional<Sender> sender = sender(call, headers);
+        if (sender.isEmpty()) {
+            return new ServerCall.Listener<>() {};
+        }
+        IncomingStream stream = new IncomingStream(config, call, check, lander, telemetry, streams::remove);
+        streams.put(stream, sender.get());
+        if (streams.size() > config.maxStreams()) {
+            streams.remove(stream);
+            // Not RESOURCE_EXHAUSTED, because senders treat that status as a rejection of the batch.
+            call.close(
+                    Status.UNAVAILABLE.withDescription(config.maxStreams() + " streams are open, which is the limit"),
+                    new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        call.sendHeaders(new Metadata());
+        stream.begin(ahead);
+        return stream;
+    }
+
+    /// The sender that makes this call; empty if it has no access, and then the call is closed.
+    private Optional<Sender> sender(ServerCall<?, ?> call, Metadata headers) {
+        boolean certified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
+        String address = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        Sender sender = new Sender(certified, token(headers), address);
+        if (isKnown(sender)) {
+            return Optional.of(sender);
+        }
+        telemetry.audit().accessRefused(DOOR, sender.address, NO_TOKEN);
+        call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
+        return Optional.empty();
+    }
+
+    private boolean isKnown(Sender sender) {
+        return sender.certified || tokens.isEmpty() || tokens.get().test(sender.token);
+    }
+
+    /// Ends the streams whose token has expired or was removed, after the answers to the batches that have arrived.
+    void checkAccess() {
+        streams.forEach((stream, sender) -> {
+            if (!isKnown(sender) && stream.finish(REVOKED)) {
+                telemetry.audit().accessRefused(DOOR, sender.address, String.valueOf(REVOKED.getDescription()));
+            }
+        });
+    }
+
+    private static String token(Metadata headers) {
+        String value = headers.get(AUTHORIZATION);
+        return value == null || !value.startsWith(BEARER) ? "" : value.substring(BEARER.length());
+    }
+}

@@ -1,0 +1,363 @@
+package io.openwit.storage.receive;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.openwit.columnar.IpcCheck;
+import io.openwit.columnar.Schemas;
+import io.openwit.flight.BatchMetadata;
+import io.openwit.flight.FlightMessage;
+import io.openwit.flight.PutMessage;
+import io.openwit.flight.WholeBatch;
+import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.telemetry.Stage;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.arrow.flatbuf.DictionaryBatch;
+import org.apache.arrow.flatbuf.Message;
+import org.apache.arrow.flatbuf.MessageHeader;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
+import org.jspecify.annotations.Nullable;
+
+/// One DoPut stream: a schema, then batches. The dictionaries sent so far apply to each batch, but a [WholeBatch] has its
+/// own.
+///
+/// gRPC calls the listener's methods one at a time. Their thread blocks while there is no room, so no further messages
+/// are read from the stream. The lander's thread sends the answers. State that both threads use is guarded by this
+/// object's lock.
+final class IncomingStream extends ServerCall.Listener<PutMessage> {
+    private static final int PREFIX_BYTES = 8;
+
+    private final StorageConfig config;
+    private final ServerCall<PutMessage, byte[]> call;
+    private final BatchCheck check;
+    private final Lander lander;
+    private final Telemetry telemetry;
+    private final Consumer<IncomingStream> onEnd;
+
+    private @Nullable Signal signal;
+    private final Map<Long, ByteBuffer> dictionaries = new LinkedHashMap<>();
+    private long dictionaryBytes;
+
+    private int unanswered;
+    private boolean halfClosed;
+    private boolean closed;
+
+    /// Number of messages that this stream has taken since its last request for more.
+    private int owedRequests;
+
+    /// Messages are requested in steps of at least this many. Each request wakes the sender.
+    private int requestStep = 1;
+
+    /// Whether a message is being taken. Its batch does not count in [#unanswered] yet.
+    private boolean isReading;
+
+    /// How the stream ends when all batches are answered; null while it reads on.
+    private @Nullable Status last;
+
+    /// @param onEnd called once, when the stream has ended
+    IncomingStream(
+            StorageConfig config,
+            ServerCall<PutMessage, byte[]> call,
+            BatchCheck check,
+            Lander lander,
+            Telemetry telemetry,
+            Consumer<IncomingStream> onEnd) {
+        this.config = config;
+        this.call = call;
+        this.check = check;
+        this.lander = lander;
+        this.telemetry = telemetry;
+        this.onEnd = onEnd;
+    }
+
+    /// Requests the first messages.
+    ///
+    /// @param ahead how many messages may arrive before this stream has taken the first of them
+    synchronized void begin(int ahead) {
+        requestStep = Math.max(1, ahead / 2);
+        call.request(ahead);
+    }
+
+    /// Reads no more messages, answers the batches that have arrived, and ends the stream with this status.
+    ///
+    /// @return false if the stream was already ending
+    synchronized boolean finish(Status status) {
+        if (isEnding()) {
+            return false;
+        }
+        last = status;
+        endIfDone();
+        return true;
+    }
+
+    /// Takes note of a message.
+    ///
+    /// @return false if the stream reads no more; the sender sends the batch again on another stream
+    private synchronized boolean beginMessage() {
+        isReading = !isEnding();
+        return isReading;
+    }
+
+    private synchronized boolean isEnding() {
+        return closed || last != null;
+    }
+
+    private synchronized void endMessage() {
+        isReading = false;
+        endIfDone();
+    }
+
+    private void endIfDone() {
+        if (unanswered == 0 && !isReading && (halfClosed || last != null)) {
+            close(halfClosed || last == null ? Status.OK : last);
+        }
+    }
+
+    @Override
+    public void onMessage(PutMessage message) {
+        boolean isTaken = beginMessage();
+        try (message) {
+            if (isTaken) {
+                switch (message) {
+                    case FlightMessage flight -> take(flight);
+                    case WholeBatch batch ->
+                        takeBatch(batch.metadata(), batch.metadata().json(), batch.bytes(), () -> batch);
+                }
+            }
+        } catch (MalformedBatchException e) {
+            close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+        } catch (IOException e) {
+            close(Status.INVALID_ARGUMENT.withDescription("the message cannot be read: " + e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            close(Status.UNAVAILABLE.withDescription("storage is stopping"));
+        }
+        endMessage();
+        requestNext();
+    }
+
+    private void take(FlightMessage message) throws MalformedBatchException, IOException, InterruptedException {
+        if (message.header().length == 0) {
+            if (signal == null) {
+                throw new MalformedBatchException("the stream must begin with a schema");
+            }
+            // Flight allows messages that carry only metadata. They contain no batch, so there is nothing to answer.
+            return;
+        }
+        Message ipc = IpcCheck.message(message.header(), message.bodyBytes());
+        switch (ipc.headerType()) {
+            case MessageHeader.Schema -> takeSchema(ipc, message);
+            case MessageHeader.DictionaryBatch -> takeDictionary(ipc, message);
+            case MessageHeader.RecordBatch -> takeBatch(message);
+            default -> throw new MalformedBatchException("unexpected IPC message of type " + ipc.headerType());
+        }
+    }
+
+    private void takeSchema(Message ipc, FlightMessage message) throws MalformedBatchException {
+        if (signal != null) {
+            throw new MalformedBatchException("a second schema in one stream");
+        }
+        Schema schema = IpcCheck.schema(ipc);
+        Signal ofSchema = Schemas.signalOf(schema);
+        // Batches are stored without their schema, so the sender's schema must equal the built-in one, including field
+        // order and dictionary ids.
+        List<Field> fields = Schemas.of(ofSchema).getFields();
+        for (int i = 0; i < Math.max(fields.size(), schema.getFields().size()); i++) {
+            if (i >= fields.size()
+                    || i >= schema.getFields().size()
+                    || !fields.get(i).equals(schema.getFields().get(i))) {
+                throw new MalformedBatchException("the schema is not " + ofSchema.schema() + ": field " + i + " is "
+                        + (i < schema.getFields().size() ? schema.getFields().get(i) : "missing") + ", expected "
+                        + (i < fields.size() ? fields.get(i) : "none"));
+            }
+        }
+        if (!message.path().isEmpty() && !message.path().equals(List.of(ofSchema.label()))) {
+            throw new MalformedBatchException(
+                    "descriptor path " + message.path() + " does not match the schema of " + ofSchema.label());
+        }
+        signal = ofSchema;
+    }
+
+    private void takeDictionary(Message ipc, FlightMessage message) throws MalformedBatchException, IOException {
+        Signal ofStream = ofStream();
+        DictionaryBatch dictionary = (DictionaryBatch) ipc.header(new DictionaryBatch());
+        if (dictionary == null || dictionary.isDelta()) {
+            throw new MalformedBatchException("delta dictionaries are not supported: replace dictionary "
+                    + (dictionary == null ? "?" : dictionary.id()) + " of " + ofStream.label() + " as a whole");
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(encapsulatedBytes(message)).order(ByteOrder.LITTLE_ENDIAN);
+        encapsulate(message, bytes);
+        ByteBuffer old = dictionaries.put(dictionary.id(), bytes.flip());
+        dictionaryBytes += bytes.remaining() - (old == null ? 0 : old.remaining());
+        if (dictionaryBytes > config.maxBatchBytes()) {
+            throw new MalformedBatchException(
+                    "the dictionaries have " + dictionaryBytes + " bytes, the limit is " + config.maxBatchBytes());
+        }
+    }
+
+    private void takeBatch(FlightMessage message) throws MalformedBatchException, IOException, InterruptedException {
+        ofStream();
+        byte[] json = message.appMetadata();
+        BatchMetadata metadata = BatchMetadata.parse(json);
+        int sealedBytes = Math.toIntExact(dictionaryBytes + encapsulatedBytes(message));
+        takeBatch(metadata, json, sealedBytes, () -> {
+            ByteBuffer sealed = ByteBuffer.allocateDirect(sealedBytes).order(ByteOrder.LITTLE_ENDIAN);
+            dictionaries.values().forEach(dictionary -> sealed.put(dictionary.duplicate()));
+            encapsulate(message, sealed);
+            return new WholeBatch(metadata, sealed.flip(), false);
+        });
+    }
+
+    private interface Reading {
+        WholeBatch read() throws IOException;
+    }
+
+    /// Takes a batch when there is room for it.
+    ///
+    /// @param json the metadata, as they were sent
+    /// @param reading called when the memory for the batch is reserved
+    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, Reading reading)
+            throws MalformedBatchException, IOException, InterruptedException {
+        Signal ofStream = ofStream();
+        if (!lander.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
+            return;
+        }
+        Telemetry.Timing timing = telemetry.begin(Stage.STORE).with("batch", metadata.id().toString());
+        Arrival arrival;
+        try {
+            if (metadata.signal() != ofStream) {
+                throw new MalformedBatchException("it contains " + metadata.signal().label() + " in a stream of "
+                        + ofStream.label());
+            }
+            WholeBatch batch = reading.read();
+            long newestNanos = batch.isSealedHere()
+                    ? NewestTime.of(metadata, batch.sealed())
+                    : check.newestNanos(metadata, batch.sealed());
+            arrival = new Arrival(metadata, json, batch.sealed(), newestNanos);
+        } catch (MalformedBatchException e) {
+            lander.giveBack(sealedBytes);
+            timing.failed(String.valueOf(e.getMessage())).close();
+            telemetry.metrics().storageBatches.labelValues(ofStream.label(), "refused").inc();
+            throw new MalformedBatchException("batch " + metadata.id() + ": " + e.getMessage(), e);
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            lander.giveBack(sealedBytes);
+            timing.failed(e.toString()).close();
+            throw e;
+        }
+        synchronized (this) {
+            unanswered++;
+        }
+        lander.offer(arrival, verdict -> {
+            lander.giveBack(sealedBytes);
+            timing.close();
+            answer(metadata, verdict);
+        });
+    }
+
+    private Signal ofStream() throws MalformedBatchException {
+        if (signal == null) {
+            throw new MalformedBatchException("the stream must begin with a schema");
+        }
+        return signal;
+    }
+
+    private static int encapsulatedBytes(FlightMessage message) {
+        return PREFIX_BYTES + padded(message.header().length) + padded(message.bodyBytes());
+    }
+
+    /// Writes the message in the encapsulated IPC format: marker, length, flatbuffer and body, the last two padded to 8
+    /// bytes.
+    private static void encapsulate(FlightMessage message, ByteBuffer out) throws IOException {
+        int header = message.header().length;
+        out.putInt(0xffffffff).putInt(padded(header)).put(message.header());
+        out.position(out.position() + padded(header) - header);
+        message.copyBody(out);
+        out.position(out.position() + padded(message.bodyBytes()) - message.bodyBytes());
+    }
+
+    private static int padded(int bytes) {
+        return (bytes + 7) & -8;
+    }
+
+    private void answer(BatchMetadata metadata, Lander.Verdict verdict) {
+        switch (verdict) {
+            case Lander.Stored stored -> answerStored(metadata);
+            case Lander.StaleSender stale ->
+                close(Status.ABORTED.withDescription("batch " + metadata.id() + ": sender " + stale.sender()
+                        + " has epoch " + stale.epoch() + " and was replaced by epoch " + stale.highest()));
+            case Lander.Dropped dropped ->
+                close(Status.FAILED_PRECONDITION.withDescription("batch " + metadata.id() + " has no rows after "
+                        + dropped.day() + ", and this storage has dropped all days before " + dropped.firstKept()
+                        + " (storage_node.retention.days)"));
+            case Lander.NotNow notNow ->
+                close(Status.UNAVAILABLE.withDescription("batch " + metadata.id() + ": " + notNow.detail()));
+        }
+    }
+
+    private synchronized void answerStored(BatchMetadata metadata) {
+        unanswered--;
+        if (closed) {
+            return;
+        }
+        call.sendMessage(metadata.id().toString().getBytes(US_ASCII));
+        endIfDone();
+    }
+
+    private synchronized void requestNext() {
+        owedRequests++;
+        onReady();
+    }
+
+    /// Requests the next messages, unless the client does not read its answers.
+    @Override
+    public synchronized void onReady() {
+        if (owedRequests >= requestStep && !isEnding() && call.isReady()) {
+            int messages = owedRequests;
+            owedRequests = 0;
+            call.request(messages);
+        }
+    }
+
+    @Override
+    public synchronized void onHalfClose() {
+        halfClosed = true;
+        endIfDone();
+    }
+
+    @Override
+    public void onCancel() {
+        end();
+    }
+
+    @Override
+    public void onComplete() {
+        end();
+    }
+
+    /// gRPC calls either [#onCancel] or [#onComplete], once.
+    private synchronized void end() {
+        closed = true;
+        dictionaries.clear();
+        onEnd.accept(this);
+    }
+
+    private synchronized void close(Status status) {
+        if (!closed) {
+            closed = true;
+            call.close(status, new Metadata());
+        }
+    }
+}

@@ -1,0 +1,414 @@
+package io.openwit.storage.receive;
+
+import io.openwit.fairness.FairLine;
+import io.openwit.flight.BatchMetadata;
+import io.openwit.flight.SenderEpoch;
+import io.openwit.model.BatchId;
+import io.openwit.model.Bell;
+import io.openwit.model.NodeId;
+import io.openwit.model.Origin;
+import io.openwit.model.Stepper;
+import io.openwit.model.TenantId;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.KnownBatches;
+import io.openwit.storage.files.KnownBatches.Copy;
+import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/// Writes batches to disk and acknowledges them. All batches that queue up during one force are written as one group,
+/// with one force.
+///
+/// Only this class decides whether a batch is new and its sender current, and only it writes landing files. Its steps
+/// run on the thread `storage-lander`. The streams' threads call [#offer].
+public final class Lander implements Stepper, AutoCloseable {
+    private static final long MAX_GROUP_BYTES = 32L << 20;
+    private static final int MAX_GROUP_BATCHES = 1024;
+
+    /// Limits the nodes that wait for the answer to their epoch. Each node tells it once, when it starts.
+    private static final int MAX_TOLD = 1024;
+
+    private static final long STREAM_LOOKS_UP_NANOS = 100_000_000;
+
+    private final StorageConfig config;
+    private final Path directory;
+    private final Catalogue catalogue;
+    private final KnownBatches known;
+    private final Senders senders;
+
+    /// The epochs that nodes have told when they started. Apart from [#senders], which shows whether storage has lost
+    /// batches of an epoch.
+    private final Senders started;
+
+    private final Retention retention;
+    private final LostBatches lost;
+    private final Landings landings;
+    private final Telemetry telemetry;
+    private final Bell bell = new Bell();
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final FairLine line = new FairLine(lock);
+    private final Condition converted = lock.newCondition();
+    private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
+    private final ArrayDeque<Told> told = new ArrayDeque<>();
+    private long bytesInFlight;
+
+    /// The result for one batch.
+    public sealed interface Verdict {}
+
+    /// The rows of the batch are on disk.
+    public record Stored(Copy copy) implements Verdict {}
+
+    /// A sender with a higher epoch has replaced the batch's sender; nothing was stored.
+    record StaleSender(NodeId sender, long epoch, long highest) implements Verdict {}
+
+    /// Retention has dropped the days of the batch's rows; nothing was stored.
+    record Dropped(LocalDate day, LocalDate firstKept) implements Verdict {}
+
+    /// Nothing was stored; the client can send the batch again.
+    record NotNow(String detail) implements Verdict, EpochAnswer {}
+
+    private record Waiting(Arrival arrival, Consumer<Verdict> answer) {}
+
+    /// The answer to a node that tells its epoch.
+    public sealed interface EpochAnswer permits Highest, NotNow {}
+
+    /// The highest epoch of the node. It is on disk.
+    record Highest(long epoch) implements EpochAnswer {}
+
+    private record Told(SenderEpoch sender, Consumer<EpochAnswer> answer) {}
+
+    /// @param random for the nonces of landing files
+    public Lander(Store store, RandomGenerator random) throws IOException {
+        config = store.config;
+        directory = store.layout.landing();
+        catalogue = store.catalogue;
+        known = store.known;
+        retention = store.retention;
+        telemetry = store.telemetry;
+        senders = Senders.open(store.layout, store.quarantine, "senders");
+        started = Senders.open(store.layout, store.quarantine, "started");
+        lost = new LostBatches(known, senders, retention, telemetry);
+        landings = new Landings(store, random);
+    }
+
+    /// Waits until there is room for this many bytes, and reserves them. All streams together may hold
+    /// `maxBytesInFlight`, and tenants take turns. They also share `maxPendingRows`, the rows that may wait for
+    /// conversion to Parquet. The caller returns the bytes with [#giveBack] when the batch is answered.
+    ///
+    /// @param gone polled while waiting: whether the stream has ended
+    /// @return false if the stream ended before there was room
+    boolean awaitRoom(TenantId tenant, long bytes, BooleanSupplier gone) throws InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            // A tenant that waits for Parquet is not in the line yet, so that others can pass it.
+            while (!poisoned() && !catalogue.admits(tenant, config.maxPendingRows())) {
+                if (gone.getAsBoolean()) {
+                    return false;
+                }
+                converted.awaitNanos(STREAM_LOOKS_UP_NANOS);
+            }
+            return takeRoom(tenant, bytes, gone);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean takeRoom(TenantId tenant, long bytes, BooleanSupplier gone) throws InterruptedException {
+        try (FairLine.Place place = line.enter(tenant, bytes)) {
+            while (!poisoned() && !(place.isFirst() && hasRoom(bytes))) {
+                if (gone.getAsBoolean()) {
+                    return false;
+                }
+                place.awaitNanos(STREAM_LOOKS_UP_NANOS);
+            }
+            bytesInFlight += bytes;
+            return true;
+        }
+    }
+
+    private boolean hasRoom(long bytes) {
+        return bytesInFlight == 0 || bytesInFlight + bytes <= config.maxBytesInFlight();
+    }
+
+    /// Returns bytes reserved by [#awaitRoom], after the batch has been answered or if it is not offered.
+    void giveBack(long bytes) {
+        lock.lock();
+        try {
+            bytesInFlight -= bytes;
+            line.wakeFirst();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Queues a checked batch. Its bytes are already reserved by [#awaitRoom].
+    ///
+    /// @param answer called once, on the lander's thread; the answers of one stream keep the order of its offers
+    public void offer(Arrival arrival, Consumer<Verdict> answer) {
+        lock.lock();
+        try {
+            queue.add(new Waiting(arrival, answer));
+        } finally {
+            lock.unlock();
+        }
+        bell.ring();
+    }
+
+    /// Learns the epoch of a node that has started. Batches of its earlier starts that are offered later are refused.
+    ///
+    /// @param answer called once, on the lander's thread, or at once if too many nodes wait
+    public void learn(SenderEpoch sender, Consumer<EpochAnswer> answer) {
+        lock.lock();
+        try {
+            if (told.size() < MAX_TOLD) {
+                told.add(new Told(sender, answer));
+                bell.ring();
+                return;
+            }
+        } finally {
+            lock.unlock();
+        }
+        answer.accept(new NotNow(MAX_TOLD + " nodes tell their epoch, which is the limit"));
+    }
+
+    public boolean poisoned() {
+        return landings.poison().isPresent();
+    }
+
+    @Override
+    public boolean step() {
+        learn();
+        List<Waiting> group = takeGroup();
+        boolean closed = landings.closeIfDue(group.isEmpty());
+        catalogue.publishAge();
+        if (group.isEmpty()) {
+            return closed;
+        }
+        land(group);
+        return true;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        bell.await(Math.clamp(landings.nanosUntilClose(), 0, maxNanos));
+    }
+
+    private void learn() {
+        List<Told> all;
+        lock.lock();
+        try {
+            all = List.copyOf(told);
+            told.clear();
+        } finally {
+            lock.unlock();
+        }
+        for (Told each : all) {
+            NodeId sender = each.sender.sender();
+            EpochAnswer answer;
+            try {
+                if (each.sender.epoch() > started.epochOf(sender)) {
+                    started.raise(Map.of(sender, each.sender.epoch()));
+                }
+                answer = new Highest(Math.max(started.epochOf(sender), senders.epochOf(sender)));
+            } catch (IOException e) {
+                answer = cannotWrite(e);
+            }
+            each.answer.accept(answer);
+        }
+    }
+
+    private List<Waiting> takeGroup() {
+        List<Waiting> group = new ArrayList<>();
+        lock.lock();
+        try {
+            long bytes = 0;
+            while (!queue.isEmpty() && group.size() < MAX_GROUP_BATCHES && bytes < MAX_GROUP_BYTES) {
+                Waiting next = queue.remove();
+                bytes += next.arrival().bytes();
+                group.add(next);
+            }
+        } finally {
+            lock.unlock();
+        }
+        return group;
+    }
+
+    private void land(List<Waiting> group) {
+        List<Verdict> verdicts = new ArrayList<>(group.size());
+        List<Arrival> fresh = new ArrayList<>();
+        Set<BatchId> inGroup = new HashSet<>();
+        Map<NodeId, Long> newSenders = new HashMap<>();
+        for (Waiting waiting : group) {
+            Verdict verdict = judge(waiting.arrival(), inGroup, newSenders);
+            if (verdict instanceof Stored(Copy copy) && copy == Copy.FIRST) {
+                fresh.add(waiting.arrival());
+            }
+            verdicts.add(verdict);
+        }
+        Optional<NotNow> failure = store(fresh, newSenders);
+        for (int i = 0; i < group.size(); i++) {
+            boolean failed = failure.isPresent() && verdicts.get(i) instanceof Stored;
+            Verdict verdict = failed ? failure.get() : verdicts.get(i);
+            count(group.get(i).arrival().metadata(), verdict);
+            group.get(i).answer().accept(verdict);
+        }
+    }
+
+    /// The result for the batch, provided that the group is written successfully.
+    private Verdict judge(Arrival arrival, Set<BatchId> inGroup, Map<NodeId, Long> newSenders) {
+        BatchMetadata metadata = arrival.metadata();
+        Optional<StaleSender> stale = judgeSender(metadata, newSenders);
+        if (stale.isPresent()) {
+            return stale.get();
+        }
+        LocalDate day = LandedBatch.dayOf(arrival.newestNanos());
+        if (metadata.rows() > 0 && retention.drops(day)) {
+            return new Dropped(day, retention.firstKept());
+        }
+        metadata.settled().ifPresent(settled -> lost.look(settled, metadata.settledOrigin()));
+        try {
+            return new Stored(copyOf(arrival, inGroup));
+        } catch (IOException e) {
+            return refuse("storage cannot check whether it already has the batch: " + e.getMessage());
+        }
+    }
+
+    /// @param inGroup the names of the new batches in this group; those of this batch are added
+    private Copy copyOf(Arrival arrival, Set<BatchId> inGroup) throws IOException {
+        BatchId id = arrival.metadata().id();
+        Optional<Origin> origin = arrival.metadata().origin();
+        if (arrival.metadata().rows() == 0 || inGroup.contains(id)) {
+            return Copy.AGAIN;
+        }
+        Copy copy = known.copyOf(id, origin, arrival.partition());
+        if (copy != Copy.FIRST) {
+            return copy;
+        }
+        if (origin.isPresent() && inGroup.contains(origin.get().name())) {
+            return Copy.OTHER_NODE;
+        }
+        inGroup.addAll(LandedBatch.names(id, origin));
+        return Copy.FIRST;
+    }
+
+    private Optional<StaleSender> judgeSender(BatchMetadata metadata, Map<NodeId, Long> newSenders) {
+        if (metadata.senderEpoch() == 0 || metadata.sender().isEmpty()) {
+            return Optional.empty();
+        }
+        NodeId sender = metadata.sender().get();
+        long known = Math.max(senders.epochOf(sender), newSenders.getOrDefault(sender, 0L));
+        long highest = Math.max(known, started.epochOf(sender));
+        if (metadata.senderEpoch() < highest) {
+            return Optional.of(new StaleSender(sender, metadata.senderEpoch(), highest));
+        }
+        if (metadata.senderEpoch() > known) {
+            newSenders.put(sender, metadata.senderEpoch());
+        }
+        return Optional.empty();
+    }
+
+    /// Writes and forces the batches. After that they are known and visible to queries.
+    private Optional<NotNow> store(List<Arrival> fresh, Map<NodeId, Long> newSenders) {
+        if (poisoned()) {
+            return landings.poison().map(NotNow::new);
+        }
+        try {
+            if (!newSenders.isEmpty()) {
+                senders.raise(newSenders);
+            }
+            if (!fresh.isEmpty()) {
+                landings.store(fresh);
+                telemetry.alarms().clear(Alarm.STORAGE_WRITE_FAILED);
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return landings.poison().map(NotNow::new).or(() -> Optional.of(cannotWrite(e)));
+        }
+    }
+
+    /// Used when none of the group is on disk and a later group can still succeed.
+    private NotNow cannotWrite(IOException e) {
+        return refuse(
+                "storage cannot write " + directory + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());
+    }
+
+    private NotNow refuse(String detail) {
+        telemetry.alarms().raise(Alarm.STORAGE_WRITE_FAILED, detail + "; batches are refused until this succeeds");
+        return new NotNow(detail);
+    }
+
+    private void count(BatchMetadata metadata, Verdict verdict) {
+        Metrics metrics = telemetry.metrics();
+        String signal = metadata.signal().label();
+        String result =
+                switch (verdict) {
+                    case Stored(Copy copy) ->
+                        switch (copy) {
+                            case FIRST -> "stored";
+                            case AGAIN -> "again";
+                            case OTHER_NODE -> "other-node";
+                        };
+                    case StaleSender stale -> "stale-sender";
+                    case Dropped dropped -> "dropped";
+                    case NotNow notNow -> "unavailable";
+                };
+        metrics.storageBatches.labelValues(signal, result).inc();
+        if (verdict instanceof Stored(Copy copy) && copy == Copy.FIRST) {
+            metrics.storageRows.labelValues(signal).inc(metadata.rows());
+        }
+    }
+
+    /// Rejects the queued batches as retryable, and closes the open file. Call this after the lander's thread has
+    /// ended.
+    @Override
+    public void close() throws IOException {
+        learn();
+        for (Waiting waiting : takeAll()) {
+            waiting.answer().accept(new NotNow("storage is stopping"));
+        }
+        landings.close("shutdown");
+    }
+
+    private List<Waiting> takeAll() {
+        lock.lock();
+        try {
+            List<Waiting> all = new ArrayList<>(queue);
+            queue.clear();
+            return all;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Wakes the streams that wait in [#awaitRoom]. Called after each conversion.
+    public void roomMade() {
+        lock.lock();
+        try {
+            converted.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+}

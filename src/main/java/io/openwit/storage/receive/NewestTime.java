@@ -1,0 +1,83 @@
+package io.openwit.storage.receive;
+
+import io.openwit.columnar.Bytes;
+import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.Schemas;
+import io.openwit.columnar.SealedColumns;
+import io.openwit.flight.BatchMetadata;
+import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
+import java.nio.ByteBuffer;
+import org.apache.arrow.vector.types.pojo.Field;
+
+/// The time of the newest row of a batch, which selects the day of its Parquet file. It is read without opening the
+/// batch: only columns with times are decompressed.
+final class NewestTime {
+    private final SealedColumns rows;
+    private final Signal signal;
+
+    private NewestTime(SealedColumns rows, Signal signal) {
+        this.rows = rows;
+        this.signal = signal;
+    }
+
+    /// @param sealed the rows that are left after duplicates were removed: checked, or sealed by this program
+    /// @return nanoseconds since 1970; 0 if no row has a time
+    /// @throws MalformedBatchException the rows contradict the metadata, or their times cannot be read
+    static long of(BatchMetadata metadata, ByteBuffer sealed) throws MalformedBatchException {
+        try {
+            SealedColumns rows = SealedColumns.of(metadata.signal(), sealed);
+            if (rows.rows() != metadata.rows()) {
+                throw new MalformedBatchException(
+                        "it has " + rows.rows() + " rows, its metadata says " + metadata.rows());
+            }
+            return new NewestTime(rows, metadata.signal()).nanos();
+        } catch (RuntimeException e) {
+            throw new MalformedBatchException("the times of its rows cannot be read: " + e, e);
+        }
+    }
+
+    private long nanos() {
+        return switch (signal) {
+            case LOGS -> newest("time", "observed_time");
+            case TRACES -> newest("start_time", "end_time");
+            case METRICS -> newest("time", "time");
+        };
+    }
+
+    /// @param instead the column that has the time of a row whose own time is null
+    private long newest(String column, String instead) {
+        Times first = new Times(column);
+        Times second = !first.hasNulls ? first : new Times(instead);
+        long newest = 0;
+        for (int row = 0; row < rows.rows(); row++) {
+            if (first.has(row)) {
+                newest = Math.max(newest, first.at(row));
+            } else if (second.has(row)) {
+                newest = Math.max(newest, second.at(row));
+            }
+        }
+        return newest;
+    }
+
+    /// The values of one column.
+    private final class Times {
+        private final boolean hasNulls;
+        private final Bytes validity = new Bytes(0);
+        private final Bytes values = new Bytes(0);
+
+        Times(String column) {
+            Field field = Schemas.of(signal).findField(column);
+            hasNulls = rows.readValidity(field, validity);
+            rows.read(field, 1, values);
+        }
+
+        boolean has(int row) {
+            return !hasNulls || (validity.array()[row >>> 3] >>> (row & 7) & 1) != 0;
+        }
+
+        long at(int row) {
+            return LittleEndian.getLong(values.array(), row * Long.BYTES);
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.openwit.storage.receive;
+
+import io.openwit.disk.Disk;
+import io.openwit.model.NodeId;
+import io.openwit.storage.files.CheckedText;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.StorageQuarantine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// The highest epoch seen of each sender, stored in the file `senders`. Storage rejects batches from senders with an
+/// older epoch.
+///
+/// The file is a [CheckedText] with one line per sender, such as `n1 4`. It is replaced as a whole when a sender has a
+/// new epoch. Owned by the lander.
+final class Senders {
+    private static final String KIND = "senders";
+
+    private final Disk disk;
+    private final Path file;
+    private final Map<NodeId, Long> epochs;
+
+    private Senders(Disk disk, Path file, Map<NodeId, Long> epochs) {
+        this.disk = disk;
+        this.file = file;
+        this.epochs = epochs;
+    }
+
+    /// @param name of the file in the data directory
+    /// @throws IOException the file cannot be read, or has another format
+    static Senders open(Layout layout, StorageQuarantine quarantine, String name) throws IOException {
+        Path file = layout.root().resolve(name);
+        Map<NodeId, Long> epochs = quarantine
+                .readOrKeep(file, KIND, Senders::parse, "a replaced sender may send until its successor does")
+                .orElseGet(TreeMap::new);
+        return new Senders(layout.disk(), file, epochs);
+    }
+
+    private static Map<NodeId, Long> parse(List<String> lines) {
+        Map<NodeId, Long> epochs = new TreeMap<>();
+        for (String line : lines) {
+            int space = line.indexOf(' ');
+            epochs.put(new NodeId(line.substring(0, space)), Long.parseLong(line.substring(space + 1)));
+        }
+        return epochs;
+    }
+
+    /// The highest known epoch of the sender; 0 if the sender is unknown.
+    long epochOf(NodeId sender) {
+        return epochs.getOrDefault(sender, 0L);
+    }
+
+    /// Records higher epochs. They are on disk when this returns.
+    void raise(Map<NodeId, Long> higher) throws IOException {
+        Map<NodeId, Long> all = new TreeMap<>(epochs);
+        higher.forEach((sender, epoch) -> all.merge(sender, epoch, Math::max));
+        List<String> lines = new ArrayList<>();
+        all.forEach((sender, epoch) -> lines.add(sender + " " + epoch));
+        disk.replace(file, CheckedText.encode(KIND, lines));
+        epochs.putAll(all);
+    }
+}

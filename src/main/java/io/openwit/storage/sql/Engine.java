@@ -1,0 +1,186 @@
+package io.openwit.storage.sql;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.disk.FileDisk;
+import io.openwit.model.Signal;
+import io.openwit.parquet.FileTimes;
+import io.openwit.parquet.ParquetWriter;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.ParquetFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.StringJoiner;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import org.duckdb.DuckDBConnection;
+
+/// An embedded in-memory DuckDB database with restricted access. It can read and write files only below `parquet/` and
+/// `tmp/`, loads no extensions, and its settings are locked.
+///
+/// It has no rows of its own. After an internal error it is discarded and a new one is opened. Thread-safe.
+final class Engine implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(Engine.class.getName());
+
+    /// The schema with an empty table for each signal. Queries cannot access it, because [SqlGuard] rejects qualified
+    /// names.
+    private static final String SCHEMA = "shapes";
+
+    /// Maximum nesting of an expression. With the engine's default of 1000, one statement can overflow a thread's stack
+    /// and end the process. Tested on stacks of 1 MiB and on virtual threads. [SqlStore] also limits the number of
+    /// brackets.
+    private static final int MAX_EXPRESSION_DEPTH = 100;
+
+    private final DuckDBConnection root;
+
+    /// The names and types of each view's columns, without those that the view adds.
+    private final Map<Signal, Map<String, String>> columns = new EnumMap<>(Signal.class);
+
+    private Engine(DuckDBConnection root) {
+        this.root = root;
+    }
+
+    /// @param temporary directory for results and sorts that do not fit into memory
+    /// @throws SQLException the library cannot be loaded, or rejects a setting
+    static Engine open(StorageConfig config, Path parquet, Path temporary) throws SQLException, IOException {
+        long memory = config.sqlMemoryBytes();
+        Properties settings = new Properties();
+        settings.setProperty("memory_limit", (memory >> 20) + "MiB");
+        settings.setProperty("threads", "" + config.sqlThreads());
+        settings.setProperty("temp_directory", temporary.resolve("spill").toString());
+        settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
+        settings.setProperty("autoinstall_known_extensions", "false");
+        settings.setProperty("autoload_known_extensions", "false");
+        DuckDBConnection root = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
+        removeUnpackedLibrary();
+        try {
+            Engine engine = new Engine(root);
+            execute(root, "set global TimeZone = 'UTC'");
+            execute(root, "set global max_expression_depth = " + MAX_EXPRESSION_DEPTH);
+            execute(root, "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
+            execute(root, "set enable_external_access = false");
+            execute(root, "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(Engine::text).toList());
+            execute(root, "set lock_configuration = true");
+            execute(root, SqlFunctions.MACROS);
+            execute(root, "create schema " + SCHEMA);
+            for (Signal signal : Signal.values()) {
+                engine.createShape(signal, temporary.resolve("shape" + ParquetFile.SUFFIX));
+            }
+            return engine;
+        } catch (SQLException | IOException | RuntimeException e) {
+            root.close();
+            throw e;
+        }
+    }
+
+    /// Deletes the library file that the driver unpacks at each start (70 MB). The process does not need the file after
+    /// it is loaded, and a killed process would leave it behind.
+    private static void removeUnpackedLibrary() {
+        String temporary = System.getProperty("java.io.tmpdir");
+        try {
+            for (String line : Files.readAllLines(Path.of("/proc/self/maps"))) {
+                int path = line.indexOf('/');
+                if (path >= 0
+                        && line.startsWith(temporary, path)
+                        && line.endsWith(".so")
+                        && line.contains("libduckdb_java")) {
+                    Files.deleteIfExists(Path.of(line.substring(path)));
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "the unpacked library stays until the process ends: {0}", e.getMessage());
+        }
+    }
+
+    /// Creates an empty table with the columns of a signal. Its times have no zone, as in files of earlier releases.
+    ///
+    /// @param empty for a Parquet file without rows
+    private void createShape(Signal signal, Path empty) throws SQLException, IOException {
+        try (ParquetWriter out = new ParquetWriter(new FileDisk(), empty, signal, new ParquetWriter.Memory())) {
+            out.finish(Map.of());
+        }
+        Map<String, String> types = new LinkedHashMap<>();
+        try (Statement statement = root.createStatement();
+                ResultSet rows = statement.executeQuery("describe from read_parquet(" + text(empty.toString()) + ")")) {
+            while (rows.next()) {
+                types.put(rows.getString(1), rows.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS"));
+            }
+        }
+        Files.delete(empty);
+        execute(root, "create table " + shape(signal) + " ("
+                + types.entrySet().stream()
+                        .map(column -> '"' + column.getKey() + "\" " + column.getValue())
+                        .collect(Collectors.joining(", "))
+                + ")");
+        columns.put(signal, types);
+    }
+
+    /// Opens a new connection; the caller closes it.
+    DuckDBConnection connect() throws SQLException {
+        return root.duplicate();
+    }
+
+    /// The paths as a list of string literals.
+    static String list(Collection<Path> files) {
+        StringJoiner all = new StringJoiner(", ", "[", "]");
+        files.forEach(file -> all.add(text(file.toString())));
+        return all.toString();
+    }
+
+    /// The statement that creates the view of a signal.
+    ///
+    /// @param files the files with the rows that the query may see
+    /// @param needed the view may leave out rows with other times
+    String viewStatement(Signal signal, Map<Path, FileTimes> files, NeededTimes needed) {
+        ParquetRows rows = new ParquetRows(signal, requireNonNull(columns.get(signal)));
+        List<String> parts = new ArrayList<>();
+        parts.add(rows.none(shape(signal)));
+        parts.addAll(rows.queries(files, needed));
+        // Storage has whole numbers only in `value_int`.
+        String seen = signal == Signal.METRICS ? "* replace (coalesce(value, value_int::double) as value)" : "*";
+        // A secure view. With an ordinary view the engine can reveal facts about rows that the view filters out.
+        return "create temp secure view " + signal.label() + " as select " + seen + " from ("
+                + String.join(" union all ", parts) + ")";
+    }
+
+    private static String shape(Signal signal) {
+        return SCHEMA + "." + signal.label();
+    }
+
+    private static String text(String value) {
+        return "'" + value.replace("'", "''") + "'";
+    }
+
+    static void execute(DuckDBConnection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /// Whether the error has made the whole database unusable.
+    static boolean isFatal(SQLException e) {
+        String message = String.valueOf(e.getMessage());
+        // Checks only the text before the first quote, because a message can quote the query.
+        return message.startsWith("INTERNAL Error")
+                || message.startsWith("FATAL Error")
+                || message.split("['\"]", 2)[0].contains("database has been invalidated");
+    }
+
+    @Override
+    public void close() throws SQLException {
+        root.close();
+    }
+}

@@ -1,0 +1,320 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
+import static java.util.stream.Collectors.toSet;
+
+import io.openwit.disk.DiskError;
+import io.openwit.disk.DiskFile;
+import io.openwit.model.Signal;
+import io.openwit.parquet.FileTimes;
+import io.openwit.parquet.ParquetFooter;
+import io.openwit.storage.files.BatchEncoder;
+import io.openwit.storage.files.BatchEncoder.Encoded;
+import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.FileChecks;
+import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.LandedRows;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.RiskyWork;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Makes the rows of landing files readable for queries, as Parquet files in `tmp/`. Thread-safe.
+///
+/// A copy is made when a query first needs the rows, so they cost nothing extra if there are no queries. Later queries
+/// use it again, and add a copy of what has landed since. A small copy is replaced together with the next rows, so that
+/// a landing file never has many. The files are not forced, because the landing file has the rows too.
+///
+/// A copy has only rows that its query may see, because the engine's plans show how many rows a file has.
+///
+/// One query at a time makes copies, which limits the memory. Only other queries wait for it.
+public final class LandedCopies implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(LandedCopies.class.getName());
+
+    private final Path temporary;
+    private final Catalogue catalogue;
+    private final FileChecks checks;
+    private final RiskyWork riskyWork;
+    private final Telemetry telemetry;
+    private final CopiesInMemory inMemory;
+
+    /// Guards the encoder and the number.
+    private final ReentrantLock encoding = new ReentrantLock(true);
+
+    private final BatchEncoder encoder;
+    private long number;
+
+    /// Guarded by this object, as are the counts in each copy. The lists are replaced, and never changed.
+    private final Map<Key, List<Copy>> copies = new HashMap<>();
+
+    private record Key(long landing, Signal signal, Visible visible) {}
+
+    /// A file with the rows of some batches of a landing file.
+    static final class Copy {
+        private final Path file;
+        private final int first;
+        private final int end;
+        private final long rows;
+        private final FileTimes times;
+        private final Set<DayPartition> leftOut;
+
+        /// The queries that read it, and one for [#copies] while it is there.
+        private int users = 1;
+
+        /// @param first the first of the batches of its [Key] that it covers
+        /// @param leftOut the partitions of those batches that could not be written
+        private Copy(Path file, int first, int end, long rows, FileTimes times, Set<DayPartition> leftOut) {
+            this.file = file;
+            this.first = first;
+            this.end = end;
+            this.rows = rows;
+            this.times = times;
+            this.leftOut = Set.copyOf(leftOut);
+        }
+
+        /// A copy without rows has no file.
+        boolean hasRows() {
+            return rows > 0;
+        }
+
+        boolean lacksRowsOf(Predicate<DayPartition> partitions) {
+            return leftOut.stream().anyMatch(partitions);
+        }
+
+        Path file() {
+            return file;
+        }
+
+        FileTimes times() {
+            return times;
+        }
+    }
+
+    public LandedCopies(Store store) {
+        Layout layout = store.layout;
+        catalogue = store.catalogue;
+        checks = store.checks;
+        riskyWork = store.riskyWork;
+        telemetry = store.telemetry;
+        temporary = layout.temporary();
+        inMemory = new CopiesInMemory(layout.disk(), telemetry.metrics());
+        encoder = new BatchEncoder(layout.disk(), inMemory::checkLimit);
+    }
+
+    /// Copies what has landed since the last call, and returns all copies of a signal. The caller must call [#release]
+    /// when it has read them.
+    ///
+    /// @param in the open landing file
+    /// @param maxWaitNanos limits the wait for other queries
+    /// @throws QueryFailedException a batch is damaged, or the wait was too long
+    List<Copy> hold(LandedFile segment, DiskFile in, Signal signal, Visible visible, long maxWaitNanos)
+            throws IOException, QueryFailedException {
+        List<LandedBatch> batches = segment.batches().stream()
+                .filter(batch -> batch.signal() == signal && visible.sees(batch.tenant()))
+                .toList();
+        if (batches.isEmpty()) {
+            return List.of();
+        }
+        Key key = new Key(segment.number(), signal, visible);
+        awaitTurn(maxWaitNanos);
+        List<Copy> held = holdExisting(key);
+        try {
+            if (!areWhole(held) || segment.damaged()) {
+                drop(held);
+            }
+            if (held.isEmpty() || held.getLast().end < batches.size()) {
+                add(segment, encoder.rowsOf(segment.file(), in), batches, held);
+                publish(key, segment, held);
+            }
+            List<Copy> forCaller = List.copyOf(held);
+            held.clear();
+            return forCaller;
+        } finally {
+            drop(held);
+            encoding.unlock();
+        }
+    }
+
+    private void awaitTurn(long maxNanos) throws QueryFailedException {
+        try {
+            if (encoding.tryLock(maxNanos, TimeUnit.NANOSECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new QueryFailedException(BUSY, "another query is still preparing the newest rows; try again later");
+    }
+
+    private synchronized List<Copy> holdExisting(Key key) {
+        List<Copy> held = new ArrayList<>(copies.getOrDefault(key, List.of()));
+        held.forEach(copy -> copy.users++);
+        return held;
+    }
+
+    private boolean areWhole(List<Copy> held) {
+        try {
+            for (Copy copy : held) {
+                if (copy.hasRows()) {
+                    checks.verifyWhole(copy.file, true);
+                }
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "a copy of landed rows is made again: {0}", e.toString());
+            return false;
+        }
+    }
+
+    /// Adds a copy of the batches that `held` does not cover, in place of its last copies if they are small.
+    private void add(LandedFile segment, LandedRows landed, List<LandedBatch> batches, List<Copy> held)
+            throws IOException, QueryFailedException {
+        int first = held.isEmpty() ? 0 : held.getLast().end;
+        long rows = batches.subList(first, batches.size()).stream().mapToLong(LandedBatch::rows).sum();
+        int kept = held.size();
+        // Each row is copied again only when its copy at least doubles.
+        while (kept > 0 && held.get(kept - 1).rows <= rows) {
+            kept--;
+            first = held.get(kept).first;
+            rows += held.get(kept).rows;
+        }
+        List<LandedBatch> fresh = batches.subList(first, batches.size());
+        failIfDamaged(segment, landed, fresh);
+        Path file = temporary.resolve("landed-" + number++ + ParquetFile.SUFFIX);
+        Optional<Encoded> written = writeCarefully(segment, landed, fresh, file);
+        Optional<ParquetFooter> footer = written.map(Encoded::footer);
+        FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());
+        Set<DayPartition> leftOut = fresh.stream()
+                .filter(batch -> written.isEmpty() || !written.get().batches().contains(batch.id()))
+                .map(LandedBatch::partition)
+                .collect(toSet());
+        drop(held.subList(kept, held.size()));
+        held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times, leftOut));
+    }
+
+    /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.
+    private void failIfDamaged(LandedFile segment, LandedRows landed, List<LandedBatch> batches)
+            throws IOException, QueryFailedException {
+        Optional<String> finding = landed.damaged(batches).values().stream().findFirst();
+        if (finding.isPresent()) {
+            catalogue.requestClose(segment.number());
+            synchronized (this) {
+                if (catalogue.isPending(segment.number())) {
+                    telemetry.alarms().raise(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString(), finding.get()
+                            + "; when the file is converted, send the rows again with `openwit archive restore`");
+                }
+            }
+            throw Snapshot.missing(Alarm.STORAGE_BATCH_DAMAGED);
+        }
+    }
+
+    /// Rows whose conversion has ended two processes may end this one too, so their copy counts as its last attempt.
+    private Optional<Encoded> writeCarefully(
+            LandedFile segment, LandedRows landed, List<LandedBatch> batches, Path file)
+            throws IOException, QueryFailedException {
+        for (DayPartition partition : LandedBatch.byPartition(batches).keySet()) {
+            String work = RiskyWork.conversion(segment, partition);
+            switch (riskyWork.advice(work)) {
+                case RUN -> {}
+                case POSTPONE -> {
+                    return riskyWork.run(work, () -> write(landed, batches, file));
+                }
+                case GIVE_UP -> throw new QueryFailedException(BUSY, "storage is setting rows aside; try again soon");
+            }
+        }
+        return write(landed, batches, file);
+    }
+
+    /// Writes the file to the disk, or into memory if the disk is full.
+    ///
+    /// @return empty if there are no rows, and so no file
+    private Optional<Encoded> write(LandedRows landed, List<LandedBatch> batches, Path file) throws IOException {
+        try {
+            return encode(landed, batches, () -> file);
+        } catch (IOException e) {
+            if (!DiskError.isFull(e)) {
+                throw e;
+            }
+        }
+        try {
+            Optional<Encoded> written = encode(landed, batches, () -> inMemory.create(file));
+            inMemory.checkLimit();
+            return written;
+        } catch (IOException | RuntimeException e) {
+            delete(file);
+            throw e;
+        }
+    }
+
+    /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
+    private Optional<Encoded> encode(LandedRows landed, List<LandedBatch> batches, BatchEncoder.Target target)
+            throws IOException {
+        return encoder.write(target, batches.getFirst().signal(), landed, batches, (batch, cause) -> {});
+    }
+
+    /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not
+    /// shared.
+    private synchronized void publish(Key key, LandedFile segment, List<Copy> held) {
+        if (catalogue.isPending(segment.number()) && !segment.damaged()) {
+            held.forEach(copy -> copy.users++);
+            List<Copy> old = copies.put(key, List.copyOf(held));
+            release(old == null ? List.of() : old);
+        }
+    }
+
+    /// Releases the copies, and empties the list.
+    private void drop(List<Copy> held) {
+        release(held);
+        held.clear();
+    }
+
+    synchronized void release(List<Copy> held) {
+        for (Copy copy : held) {
+            if (--copy.users == 0) {
+                delete(copy.file);
+            }
+        }
+    }
+
+    /// Deletes the copies of a landing file that has left the catalogue, as soon as no query reads them.
+    public synchronized void converted(LandedFile segment) {
+        retire(key -> key.landing == segment.number());
+        telemetry.alarms().clear(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString());
+    }
+
+    /// Deletes all copies, as soon as no query reads them.
+    @Override
+    public synchronized void close() {
+        retire(key -> true);
+    }
+
+    private void retire(Predicate<Key> old) {
+        copies.entrySet().stream().filter(each -> old.test(each.getKey())).forEach(each -> release(each.getValue()));
+        copies.keySet().removeIf(old);
+    }
+
+    private void delete(Path file) {
+        try {
+            inMemory.delete(file);
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "{0} stays until the next start: {1}", new Object[] {file, e.getMessage()});
+        }
+    }
+}

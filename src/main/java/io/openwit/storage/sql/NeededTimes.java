@@ -1,0 +1,57 @@
+package io.openwit.storage.sql;
+
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.LandedBatch;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// The times that a query needs of a view. Rows with other times do not change its answer.
+///
+/// @param periods by name of the column; any time is needed of the other columns
+public record NeededTimes(Map<String, Period> periods) {
+    public static final NeededTimes ALL = new NeededTimes(Map.of());
+
+    /// A period in nanoseconds since 1970. It includes both ends.
+    public record Period(long from, long to) {
+        public static final Period ALWAYS = new Period(Long.MIN_VALUE, Long.MAX_VALUE);
+
+        public Period from(long nanos) {
+            return new Period(Math.max(from, nanos), to);
+        }
+
+        Period to(long nanos) {
+            return new Period(from, Math.min(to, nanos));
+        }
+    }
+
+    public NeededTimes {
+        periods = Map.copyOf(periods);
+    }
+
+    /// Whether the partition may have needed rows. None of its rows is younger than its day, by the time that
+    /// `NewestTime` looks at.
+    boolean mayBeIn(DayPartition partition) {
+        List<String> columns =
+                switch (partition.signal()) {
+                    case LOGS -> List.of("time", ParquetRows.EVENT_TIME);
+                    case TRACES -> List.of("start_time");
+                    case METRICS -> List.of("time");
+                };
+        return columns.stream()
+                .map(column -> periods.getOrDefault(column, Period.ALWAYS))
+                .noneMatch(period -> LandedBatch.dayOf(period.from).isAfter(partition.day()));
+    }
+
+    /// What two parts of a query need together.
+    NeededTimes or(NeededTimes other) {
+        Map<String, Period> both = new HashMap<>();
+        periods.forEach((column, mine) -> {
+            Period its = other.periods.get(column);
+            if (its != null) {
+                both.put(column, new Period(Math.min(mine.from, its.from), Math.max(mine.to, its.to)));
+            }
+        });
+        return new NeededTimes(both);
+    }
+}

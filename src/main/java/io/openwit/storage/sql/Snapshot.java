@@ -1,0 +1,240 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
+import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
+import static java.util.Comparator.comparingLong;
+import static java.util.stream.Collectors.toSet;
+
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.parquet.FileTimes;
+import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The files that one query reads. They have each row once that was acknowledged before, and are kept until the
+/// snapshot is closed. Used by one thread.
+///
+/// The smallest files are verified whole, up to [#WHOLE_CHECK_BYTES] together. In the others the large pages are
+/// skipped, because the engine verifies those that it reads by the checksums of zstd.
+public final class Snapshot implements AutoCloseable {
+    /// The engine needs about a minute to open this many files, and their names take heap.
+    static final int MAX_FILES = 100_000;
+
+    /// Reading this much from the page cache takes some 30 ms.
+    static final long WHOLE_CHECK_BYTES = 128L << 20;
+
+    /// The warning names no batch, because the batch may be of another tenant.
+    static final String SET_ASIDE = "the answer may lack rows, because storage has set aside batches that it cannot"
+            + " convert; alarm " + Alarm.STORAGE_BATCH_QUARANTINED + " tells the operator how to restore them";
+
+    private static final Logger LOG = Logger.getLogger(Snapshot.class.getName());
+
+    private final Store store;
+    private final LandedCopies copies;
+    private final Map<Signal, NeededTimes> needed;
+    private final Visible visible;
+    private final long deadlineNanos;
+
+    private final List<ParquetFile> files = new ArrayList<>();
+    private final List<ParquetFile> partlyChecked = new ArrayList<>();
+    private final Map<Signal, List<LandedCopies.Copy>> landed = new EnumMap<>(Signal.class);
+    private Catalogue.@Nullable View view;
+
+    private Snapshot(
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
+        this.store = store;
+        this.copies = copies;
+        this.needed = needed;
+        this.visible = visible;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /// @param needed the times of each signal that the query reads
+    /// @param deadlineNanos monotonic time at which the query has taken too long
+    /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
+    public static Snapshot take(
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
+            throws QueryFailedException {
+        while (true) {
+            Snapshot snapshot = new Snapshot(store, copies, needed, visible, deadlineNanos);
+            boolean isTaken = false;
+            try {
+                snapshot.nanosLeft();
+                isTaken = snapshot.fill();
+                if (isTaken) {
+                    return snapshot;
+                }
+            } catch (IOException e) {
+                throw cannotRead(e);
+            } finally {
+                if (!isTaken) {
+                    snapshot.close();
+                }
+            }
+        }
+    }
+
+    /// @return false if a gap has closed meanwhile. The snapshot may then have neither the damaged file nor the
+    ///     restored rows.
+    private boolean fill() throws IOException, QueryFailedException {
+        if (store.gaps.alarmFor(this::needs).isPresent()) {
+            store.closeSettledGaps(this::needs);
+        }
+        failAtGap();
+        long closedGaps = store.gaps.closedCount();
+        try (OpenLandings landings = OpenLandings.of(store, this::needs)) {
+            Catalogue.View taken = landings.view();
+            view = taken;
+            list(taken);
+            taken.keepOnly(files.stream().map(ParquetFile::path).collect(toSet()));
+            for (OpenLandings.Open each : landings.files()) {
+                for (Signal signal : needed.keySet()) {
+                    landed.computeIfAbsent(signal, absent -> new ArrayList<>())
+                            .addAll(copies.hold(each.segment(), each.in(), signal, visible, nanosLeft()));
+                }
+            }
+        }
+        verifyAll();
+        failAtGap();
+        return store.gaps.closedCount() == closedGaps;
+    }
+
+    /// Whether the partition may have rows that the query needs.
+    private boolean needs(DayPartition partition) {
+        NeededTimes times = needed.get(partition.signal());
+        return times != null && visible.sees(partition.tenant()) && times.mayBeIn(partition);
+    }
+
+    private void list(Catalogue.View taken) throws IOException, QueryFailedException {
+        Collection<TenantId> tenants = visible instanceof Visible.Only only ? only.tenants() : store.layout.tenants();
+        for (TenantId tenant : tenants) {
+            for (Map.Entry<Signal, NeededTimes> its : needed.entrySet()) {
+                for (DayPartition partition : store.layout.partitions(tenant, its.getKey())) {
+                    if (needs(partition)) {
+                        add(store.parquet.list(partition, taken), its.getValue());
+                    }
+                }
+            }
+        }
+    }
+
+    private void add(List<ParquetFile> found, NeededTimes times) throws QueryFailedException {
+        found.stream().filter(file -> ParquetRows.isNeeded(file.times(), times)).forEach(files::add);
+        if (files.size() > MAX_FILES) {
+            throw new QueryFailedException(
+                    TOO_LARGE, "the query needs more than " + MAX_FILES + " files; limit its time");
+        }
+        nanosLeft();
+    }
+
+    private void verifyAll() throws IOException, QueryFailedException {
+        long left = WHOLE_CHECK_BYTES;
+        for (ParquetFile file : files.stream().sorted(comparingLong(ParquetFile::bytes)).toList()) {
+            left -= file.bytes();
+            boolean whole = left >= 0 || !store.checks.isTrusted(file);
+            verify(file, whole);
+            if (!whole) {
+                partlyChecked.add(file);
+            }
+        }
+    }
+
+    private void verify(ParquetFile file, boolean whole) throws IOException, QueryFailedException {
+        nanosLeft();
+        if (!store.parquet.verify(file, whole)) {
+            throw missing(Alarm.STORAGE_PARQUET_DAMAGED);
+        }
+    }
+
+    /// Looks for the damaged file after the engine has failed to read one.
+    ///
+    /// @param message of the engine; a file that it names is checked first
+    /// @throws QueryFailedException a file is damaged
+    void findDamage(String message) throws QueryFailedException {
+        List<ParquetFile> named =
+                files.stream().filter(file -> message.contains(file.path().toString())).toList();
+        try {
+            for (ParquetFile file : named.isEmpty() ? partlyChecked : named) {
+                verify(file, true);
+            }
+        } catch (IOException e) {
+            throw cannotRead(e);
+        }
+        failAtGap();
+    }
+
+    private void failAtGap() throws QueryFailedException {
+        Optional<Alarm> alarm = store.gaps.alarmFor(this::needs);
+        if (alarm.isPresent()) {
+            throw missing(alarm.get());
+        }
+    }
+
+    /// The message names no file, because the file may be of another tenant.
+    static QueryFailedException missing(Alarm alarm) {
+        return new QueryFailedException(FAILED, "the answer would lack rows, because a file of storage is damaged;"
+                + " alarm " + alarm + " tells the operator how to restore them");
+    }
+
+    private static QueryFailedException cannotRead(IOException e) {
+        LOG.log(Level.WARNING, "a query cannot read its files: {0}", e.toString());
+        String reason = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
+        boolean hasPath = reason == null || reason.matches("(?s)(.*\\s)?/.*");
+        return new QueryFailedException(
+                FAILED, "storage cannot read its files: " + (hasPath ? "see its log" : reason), e);
+    }
+
+    private long nanosLeft() throws QueryFailedException {
+        long left = deadlineNanos - store.clocks.monotonicNanos();
+        if (left < 0) {
+            throw new QueryFailedException(TOO_LARGE, "the query took longer than "
+                    + store.config.queryTimeout().toSeconds() + " s to find and check its files; limit its time");
+        }
+        return left;
+    }
+
+    /// A warning if needed rows may be in batches that cannot be converted.
+    public Optional<String> warning() {
+        Predicate<DayPartition> wanted = partition -> needs(partition) && !store.retention.drops(partition.day());
+        boolean lacksRows = !needed.isEmpty() && store.quarantine.mayHaveRowsOf(wanted)
+                || landed.values().stream().flatMap(List::stream).anyMatch(copy -> copy.lacksRowsOf(wanted));
+        return lacksRows ? Optional.of(SET_ASIDE) : Optional.empty();
+    }
+
+    /// The files with rows of a signal, and the times of each.
+    public Map<Path, FileTimes> files(Signal signal) {
+        Map<Path, FileTimes> all = new LinkedHashMap<>();
+        files.stream()
+                .filter(file -> file.partition().signal() == signal)
+                .forEach(file -> all.put(file.path(), file.times()));
+        landed.getOrDefault(signal, List.of()).stream()
+                .filter(LandedCopies.Copy::hasRows)
+                .forEach(copy -> all.put(copy.file(), copy.times()));
+        return all;
+    }
+
+    @Override
+    public void close() {
+        if (view != null) {
+            view.close();
+        }
+        landed.values().forEach(copies::release);
+    }
+}

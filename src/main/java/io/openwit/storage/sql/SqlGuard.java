@@ -1,0 +1,241 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.FORBIDDEN;
+import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
+import static io.openwit.storage.sql.SqlTree.folded;
+
+import io.openwit.model.Signal;
+import io.openwit.storage.files.OneLine;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Rejects every statement that does more than read the three views.
+///
+/// It checks the syntax tree that the engine's own parser makes of the statement (`json_serialize_sql`), so guard and
+/// engine cannot interpret a statement differently. Tables, table functions and node types must be on a list of allowed
+/// names. Behind the guard, the engine's own restrictions apply, and the views contain only the rows that the caller
+/// may see.
+///
+/// The guard does not limit the size of a single value. An expression can create a value as large as the engine's
+/// memory.
+final class SqlGuard {
+    private static final Set<String> TABLE_FUNCTIONS = Set.of("range", "generate_series", "unnest");
+
+    /// Names that the engine would resolve to a file or to an internal table, if no common table expression of that
+    /// name is visible.
+    private static final Pattern RESERVED_NAME = Pattern.compile("(?s).*[/\\\\.*?:\\[].*|(duckdb|sqlite|pg|pragma)_.*");
+
+    private static final Set<String> NODES = Set.of(
+            "SELECT_NODE",
+            "SET_OPERATION_NODE",
+            "RECURSIVE_CTE_NODE",
+            "BASE_TABLE",
+            "SUBQUERY",
+            "JOIN",
+            "TABLE_FUNCTION",
+            "PIVOT",
+            "EXPRESSION_LIST",
+            "EMPTY",
+            "SHOW_REF",
+            "ORDER_MODIFIER",
+            "LIMIT_MODIFIER",
+            "LIMIT_PERCENT_MODIFIER",
+            "DISTINCT_MODIFIER",
+            "ORDER_DEFAULT",
+            "ASCENDING",
+            "DESCENDING");
+
+    /// DuckDB's error type for statements that `json_serialize_sql` does not support, which is everything except
+    /// SELECT.
+    private static final String NOT_A_SELECT = "not implemented";
+
+    /// Maximum length of the text that a query passes to `json_serialize_sql`. The parser recurses without a limit.
+    private static final int MAX_PARSED_CHARS = 256;
+
+    private final Set<Signal> signals = EnumSet.noneOf(Signal.class);
+
+    private SqlGuard() {}
+
+    /// @param tree the result of `json_serialize_sql` for the statement
+    /// @return the views that the statement reads
+    /// @throws QueryFailedException INVALID: not valid SQL; FORBIDDEN: uses something that is not allowed
+    static Set<Signal> viewsOf(SqlTree.Node tree) throws QueryFailedException {
+        if (Boolean.TRUE.equals(tree.get("error"))) {
+            String type = text(tree, "error_type");
+            if (type.equals(NOT_A_SELECT)) {
+                throw forbidden("only SELECT, DESCRIBE, SHOW, EXPLAIN, UNPIVOT and PIVOT are supported; PIVOT needs a"
+                        + " list of values, as in 'pivot logs on severity in (9, 17) using count(*)'");
+            }
+            throw new QueryFailedException(INVALID, OneLine.of(text(tree, "error_message")));
+        }
+        if (!(tree.get("statements") instanceof List<?> statements) || statements.size() != 1) {
+            throw new QueryFailedException(INVALID, "send exactly one statement");
+        }
+        SqlGuard guard = new SqlGuard();
+        guard.walk(statements.getFirst(), "", Set.of());
+        return guard.signals;
+    }
+
+    /// @param under the name of the value in its parent
+    /// @param tables names of the common table expressions that are visible here
+    private void walk(@Nullable Object value, String under, Set<String> tables) throws QueryFailedException {
+        switch (value) {
+            case Map<?, ?> node -> walkNode(node, under, tables);
+            case List<?> list -> {
+                for (Object item : list) {
+                    walk(item, under, tables);
+                }
+            }
+            case null, default -> {}
+        }
+    }
+
+    private void walkNode(Map<?, ?> node, String under, Set<String> tables) throws QueryFailedException {
+        String type = text(node, "type");
+        boolean expression = node.containsKey("class");
+        if (!expression && !type.isEmpty() && !NODES.contains(type)) {
+            throw forbidden("this kind of query is not supported: " + type.toLowerCase(Locale.ROOT));
+        }
+        if (expression) {
+            checkExpression(node, under);
+        } else {
+            checkTable(node, type, tables);
+        }
+        Set<String> visible = tables;
+        if (node.get("cte_map") instanceof Map<?, ?> map && map.get("map") instanceof List<?> entries) {
+            // Each common table expression sees those before it; the query sees all of them.
+            for (Object entry : entries) {
+                if (entry instanceof Map<?, ?> named) {
+                    walk(named.get("value"), "value", visible);
+                    visible = with(visible, text(named, "key"));
+                }
+            }
+        }
+        for (Map.Entry<?, ?> member : node.entrySet()) {
+            String name = String.valueOf(member.getKey());
+            // In a recursive expression, only the recursive part can refer to the expression itself.
+            boolean repeats = type.equals("RECURSIVE_CTE_NODE") && name.equals("right");
+            if (!name.equals("cte_map")) {
+                walk(member.getValue(), name, repeats ? with(visible, text(node, "cte_name")) : visible);
+            }
+        }
+    }
+
+    private void checkTable(Map<?, ?> node, String type, Set<String> tables) throws QueryFailedException {
+        switch (type) {
+            case "BASE_TABLE" -> checkTableName(node, tables);
+            case "TABLE_FUNCTION" -> {
+                if (!(node.get("function") instanceof Map<?, ?> function)
+                        || !text(function, "class").equals("FUNCTION")
+                        || isQualified(function)
+                        || !TABLE_FUNCTIONS.contains(text(function, "function_name").toLowerCase(Locale.ROOT))) {
+                    throw forbidden("the only supported table functions are range, generate_series and unnest");
+                }
+            }
+            case "SHOW_REF" -> {
+                // `SHOW logs` contains a table name, `DESCRIBE logs` a query.
+                if (!(node.get("query") instanceof Map<?, ?>)) {
+                    checkTableName(node, Set.of());
+                }
+            }
+            case "PIVOT" -> {
+                if (hasEnum(node.get("pivots"))) {
+                    throw forbidden("PIVOT needs a list of values, as in: on severity in (9, 17)");
+                }
+            }
+            default -> {}
+        }
+    }
+
+    /// Whether a pivot takes its values from an enum type.
+    private static boolean hasEnum(@Nullable Object pivots) {
+        return pivots instanceof List<?> list
+                && list.stream()
+                        .anyMatch(pivot -> pivot instanceof Map<?, ?> map && !text(map, "pivot_enum").isEmpty());
+    }
+
+    private void checkTableName(Map<?, ?> node, Set<String> tables) throws QueryFailedException {
+        String name = folded(text(node, "table_name"));
+        if (isQualified(node) || node.get("at_clause") != null) {
+            throw forbidden("table " + OneLine.of(name)
+                    + " cannot have a schema or a version; the tables are logs, traces and metrics");
+        }
+        if (tables.contains(name)) {
+            return;
+        }
+        for (Signal signal : Signal.values()) {
+            if (signal.label().equals(name)) {
+                signals.add(signal);
+                return;
+            }
+        }
+        throw forbidden("there is no table " + OneLine.of(name) + "; the tables are logs, traces and metrics");
+    }
+
+    /// Also called for table functions, with their arguments.
+    private static void checkExpression(Map<?, ?> node, String under) throws QueryFailedException {
+        switch (text(node, "class")) {
+            case "FUNCTION", "WINDOW" -> {
+                String name = text(node, "function_name").toLowerCase(Locale.ROOT);
+                boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
+                if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
+                    throw forbidden("the function " + OneLine.of(name) + " is not supported");
+                }
+                if (name.equals("json_serialize_sql") && node instanceof SqlTree.Node call) {
+                    checkParsedTexts(call);
+                }
+                if (Boolean.TRUE.equals(node.get("export_state"))) {
+                    throw forbidden("EXPORT_STATE is not supported");
+                }
+            }
+            case "PARAMETER" -> throw new QueryFailedException(INVALID, "parameters are not supported");
+            case "STAR", "CONSTANT", "COLUMN_REF", "SUBQUERY", "LAMBDA", "LAMBDA_REF", "CAST", "COMPARISON",
+                    "CONJUNCTION", "OPERATOR", "CASE", "BETWEEN", "COLLATE", "POSITIONAL_REFERENCE", "TYPE",
+                    "DEFAULT" -> {}
+            default -> throw forbidden("this kind of expression is not supported: "
+                    + text(node, "class").toLowerCase(Locale.ROOT));
+        }
+    }
+
+    private static void checkParsedTexts(SqlTree.Node call) throws QueryFailedException {
+        for (SqlTree.Node argument : SqlEdits.arguments(call)) {
+            String text = SqlEdits.literal(argument);
+            if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
+                throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
+            }
+            SqlText.checkCopies(text);
+        }
+    }
+
+    private static boolean isQualified(Map<?, ?> node) {
+        boolean longPath = node.get("qualified_name") instanceof Map<?, ?> qualified
+                && qualified.get("path") instanceof List<?> path
+                && path.size() > 1;
+        String schema = text(node, "schema_name") + text(node, "schema");
+        String catalog = text(node, "catalog_name") + text(node, "catalog");
+        return longPath || !schema.isEmpty() || !catalog.isEmpty();
+    }
+
+    private static Set<String> with(Set<String> names, String name) throws QueryFailedException {
+        if (RESERVED_NAME.matcher(folded(name)).matches()) {
+            throw forbidden("a common table expression cannot be named " + OneLine.of(name));
+        }
+        Set<String> more = new HashSet<>(names);
+        more.add(folded(name));
+        return more;
+    }
+
+    private static String text(Map<?, ?> node, String name) {
+        return node.get(name) instanceof String text ? text : "";
+    }
+
+    private static QueryFailedException forbidden(String why) {
+        return new QueryFailedException(FORBIDDEN, why);
+    }
+}

@@ -1,0 +1,393 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.SqlTree.folded;
+
+import io.openwit.model.Signal;
+import io.openwit.storage.files.OneLine;
+import io.openwit.storage.sql.SqlScope.Table;
+import io.openwit.storage.sql.SqlTree.Node;
+import io.openwit.storage.sql.SqlType.AnyId;
+import io.openwit.storage.sql.SqlType.IdBytes;
+import io.openwit.storage.sql.SqlType.IdText;
+import io.openwit.storage.sql.SqlType.Local;
+import io.openwit.storage.sql.SqlType.Member;
+import io.openwit.storage.sql.SqlType.Plain;
+import io.openwit.storage.sql.SqlType.Row;
+import io.openwit.storage.sql.TextOrders.Stage;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Rewrites a query so that times, ids and attributes can be compared as people write it.
+///
+/// This class follows the types of columns through tables, subqueries and aliases. [SqlColumns] finds those of `*` and
+/// of pivots, and [SqlExpressions] and [SqlCalls] those of expressions. [SqlComparisons] converts texts, and
+/// [TextOrders] notes where texts are ordered.
+///
+/// Design note: macros with the names of the engine's functions can replace `now()`, but neither casts nor operators.
+/// `at time zone` needs a macro that distinguishes the types of its arguments. The engine's work for such a macro
+/// doubles with each level of nesting: a statement with 40 nested calls did not end within minutes.
+final class SqlRewriter {
+    static final String MIXED_SETS = "`intersect` or `except` compares a text with a number or a time as texts, in"
+            + " which 200.0 differs from 200; write number(x) or x::timestamp for the text x";
+
+    /// Returns the column name that the engine derives from an expression.
+    interface Names {
+        String of(Node expression) throws SQLException;
+    }
+
+    private final Names names;
+    private final SqlEdits edits = new SqlEdits();
+    private final SqlComparisons comparisons = new SqlComparisons(edits);
+    private final TextOrders orders = new TextOrders(edits, comparisons::typeOf);
+    private final SqlExpressions expressions = new SqlExpressions(edits, comparisons, orders, this::query);
+
+    SqlRewriter(Names names) {
+        this.names = names;
+    }
+
+    /// Rewrites the query in place.
+    ///
+    /// @return the names of the result's columns that contain local times, in lower case
+    /// @throws QueryFailedException a text is used as a time or an id, and cannot be one
+    Set<String> rewrite(Node query) throws SQLException, QueryFailedException {
+        return query(query, new SqlScope()).members().stream()
+                .filter(column -> isLocal(column.type()))
+                .map(Member::name)
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean isLocal(SqlType type) {
+        return type instanceof Row row
+                ? row.members().stream().anyMatch(member -> member.type().item() instanceof Local)
+                : type.item() instanceof Local;
+    }
+
+    /// Whether [#rewrite] has changed the query.
+    boolean hasChanged() {
+        return edits.count() > 0;
+    }
+
+    /// A warning about a comparison that cannot be rewritten, and whose result can therefore be wrong.
+    Optional<String> warning() {
+        return comparisons.warning();
+    }
+
+    /// The places at which the rewritten query orders texts.
+    TextOrders orders() {
+        return orders;
+    }
+
+    /// @return the columns of the result
+    private Row query(Node query, SqlScope outer) throws SQLException, QueryFailedException {
+        SqlScope scope = withCommonTables(query, outer);
+        return switch (query.text("type")) {
+            case "SELECT_NODE" -> select(query, scope);
+            case "SET_OPERATION_NODE" -> setOperation(query, scope);
+            default -> Row.UNKNOWN;
+        };
+    }
+
+    private SqlScope withCommonTables(Node query, SqlScope outer) throws SQLException, QueryFailedException {
+        SqlScope scope = outer;
+        for (Node entry : query.node("cte_map").nodes("map")) {
+            Node definition = entry.node("value").node("query_node");
+            List<String> aliases = entry.node("value").texts("aliases");
+            Row columns;
+            if (definition.text("type").equals("RECURSIVE_CTE_NODE")) {
+                SqlScope inside = withCommonTables(definition, scope);
+                columns = query(definition.node("left"), inside).renamed(aliases);
+                query(definition.node("right"), inside.open(new SqlScope.With(entry, columns)));
+            } else {
+                columns = query(definition, scope).renamed(aliases);
+            }
+            scope = scope.open(new SqlScope.With(entry, columns));
+        }
+        return scope;
+    }
+
+    private Row setOperation(Node query, SqlScope scope) throws SQLException, QueryFailedException {
+        boolean byName = query.text("setop_type").equals("UNION_BY_NAME");
+        List<Member> columns = new ArrayList<>();
+        boolean isUnion = query.text("setop_type").startsWith("UNION");
+        List<Row> parts = new ArrayList<>();
+        boolean inOrder = true;
+        for (Node part : query.nodes("children")) {
+            Row ofPart = query(part, scope);
+            parts.add(ofPart);
+            inOrder &= ofPart.inOrder();
+            boolean isFirst = columns.isEmpty();
+            Row known = new Row(List.copyOf(columns), true);
+            for (int i = 0; i < columns.size(); i++) {
+                Member column = columns.get(i);
+                SqlType other = byName ? ofPart.find(column.name()).orElse(Plain.UNKNOWN) : ofPart.at(i);
+                SqlType type = united(column.type(), other);
+                if (type == Plain.TEXT && isTextAndOther(column.type(), other) && !isUnion) {
+                    comparisons.warn(MIXED_SETS);
+                }
+                columns.set(i, new Member(column.name(), type));
+            }
+            ofPart.members().stream()
+                    .filter(column -> isFirst || (byName && known.find(column.name()).isEmpty()))
+                    .forEach(columns::add);
+        }
+        Row result = new Row(columns, inOrder);
+        for (int i = 0; i < parts.size(); i++) {
+            readIds(query, i, parts.get(i), result);
+        }
+        Node rows = SqlEdits.select(List.of(), SqlEdits.table(TextOrders.unordered(query), List.of()));
+        SqlScope ofResult = scope.open(new SqlScope.Select(rows, List.of(new Table("", result))));
+        modifiers(query, result, ofResult);
+        return result;
+    }
+
+    /// In a set operation, the engine unites a text with bytes to bytes, and with any other type to a text.
+    private static SqlType united(SqlType one, SqlType other) {
+        SqlType type = one.or(other);
+        if (type instanceof AnyId id) {
+            return one instanceof IdBytes || other instanceof IdBytes ? new IdBytes(id.digits()) : id;
+        }
+        return one == Plain.TEXT || other == Plain.TEXT ? Plain.TEXT : type;
+    }
+
+    /// Converts the texts of one part of a set operation that are united with ids.
+    private void readIds(Node operation, int index, Row part, Row result) {
+        boolean byName = operation.text("setop_type").equals("UNION_BY_NAME");
+        List<Node> parts = new ArrayList<>(operation.nodes("children"));
+        int before = edits.count();
+        List<Node> items = new ArrayList<>();
+        for (int i = 0; part.inOrder() && i < part.members().size(); i++) {
+            Member column = part.members().get(i);
+            Node item = SqlEdits.columnAt(i);
+            if (isText(column.type())
+                    && (byName ? result.member(column.name()) : result.at(i)) instanceof IdBytes(int digits)) {
+                item.put("alias", spelling(column.name(), parts.get(index)));
+                comparisons.readId(item, column.type() instanceof IdText(int own) ? own : digits);
+            }
+            items.add(item);
+        }
+        if (edits.count() > before) {
+            parts.set(index, SqlEdits.select(items, SqlEdits.table(parts.get(index), List.of())));
+            edits.put(operation, "children", parts);
+        }
+    }
+
+    /// A folded name in the case in which a `select` has it as an alias.
+    private static String spelling(String name, Node select) {
+        return select.nodes("select_list").stream()
+                .map(item -> item.text("alias"))
+                .filter(alias -> folded(alias).equals(name))
+                .findFirst()
+                .orElse(name);
+    }
+
+    private Row select(Node query, SqlScope outer) throws SQLException, QueryFailedException {
+        SqlScope scope = outer.open(new SqlScope.Select(query, tables(query.node("from_table"), query, outer)));
+        List<Member> columns = new ArrayList<>();
+        boolean inOrder = true;
+        for (Node item : query.nodes("select_list")) {
+            Row ofItem = item.text("class").equals("STAR") ? star(item, query, scope) : item(item, scope);
+            columns.addAll(ofItem.members());
+            inOrder &= ofItem.inOrder();
+            SqlColumns.checkWidth(new Row(columns, inOrder));
+        }
+        expressions.visit(query.get("where_clause"), scope, Stage.ROWS);
+        expressions.visit(query.get("group_expressions"), scope, Stage.ROWS);
+        expressions.visit(query.get("having"), scope, Stage.GROUPS);
+        expressions.visit(query.get("qualify"), scope, Stage.GROUPS);
+        Row result = new Row(columns, inOrder);
+        modifiers(query, result, scope);
+        return result;
+    }
+
+    /// Rewrites `distinct on`, `order by` and `limit`.
+    private void modifiers(Node query, Row result, SqlScope scope) throws SQLException, QueryFailedException {
+        expressions.visit(query.get("modifiers"), scope, Stage.GROUPS);
+        orders.noteOrderBy(query, result, scope);
+    }
+
+    /// Rewrites one expression of a `select`. Its column keeps the name that it would have had without the rewriter.
+    private Row item(Node item, SqlScope scope) throws SQLException, QueryFailedException {
+        Node original = SqlTree.copy(item);
+        int before = edits.count();
+        SqlType type = expressions.expression(item, scope, Stage.GROUPS);
+        if (SqlEdits.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
+            return new Row(struct.members(), false);
+        }
+        Optional<Row> repeated = SqlColumns.ofRepeated(item, scope, comparisons::typeOf);
+        if (repeated.isPresent()) {
+            return repeated.get();
+        }
+        List<String> path = original.texts("column_names");
+        String name = original.text("alias").isEmpty() && !path.isEmpty() ? path.getLast() : original.text("alias");
+        if (name.isEmpty() && (edits.count() > before || isLocal(type))) {
+            name = names.of(original);
+        }
+        if (edits.count() > before) {
+            item.put("alias", name);
+        }
+        if (!item.text("alias").isEmpty()) {
+            scope.addAlias(name, type);
+        }
+        return new Row(List.of(new Member(name, type)), true);
+    }
+
+    /// Whether a call of `unnest` makes a column of each member of its structs.
+    private boolean spreads(Node unnest) {
+        List<Node> arguments = SqlEdits.arguments(unnest);
+        return arguments.size() > 1 || comparisons.typeOf(arguments.getFirst()) instanceof Row;
+    }
+
+    private Row star(Node star, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+        expressions.visit(star.get("replace_list"), scope, Stage.GROUPS);
+        Row columns = SqlColumns.ofStar(star, scope, comparisons::typeOf);
+        boolean isMerged = star.text("relation_name").isEmpty() && merges(query.node("from_table"));
+        return new Row(columns.members(), columns.inOrder() && !isMerged);
+    }
+
+    /// Whether a join shows fewer columns than its tables have.
+    private static boolean merges(Node from) {
+        return from.text("type").equals("JOIN")
+                && (!from.texts("using_columns").isEmpty()
+                        || from.text("ref_type").equals("NATURAL")
+                        || Set.of("SEMI", "ANTI").contains(from.text("join_type"))
+                        || merges(from.node("left"))
+                        || merges(from.node("right")));
+    }
+
+    /// Rewrites a part of `from`, and returns its tables.
+    ///
+    /// @param query the `select` that reads the tables
+    private List<Table> tables(Node from, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+        if (from.text("type").equals("JOIN")) {
+            List<Table> tables = new ArrayList<>(tables(from.node("left"), query, scope));
+            List<Table> right = tables(from.node("right"), query, reading(from.node("left"), tables, scope));
+            checkJoinByName(from, tables, right);
+            tables.addAll(right);
+            // The conditions of the query may refer to tables that a later join adds.
+            boolean isLast = query.node("from_table").equals(from);
+            Node rows = isLast ? query : SqlEdits.select(List.of(), from);
+            expressions.visit(from.get("condition"), scope.open(new SqlScope.Select(rows, tables)), Stage.ROWS);
+            return tables;
+        }
+        String name = from.text("alias").isEmpty() ? from.text("table_name") : from.text("alias");
+        return List.of(new Table(name, columns(from, query, scope).renamed(from.texts("column_name_alias"))));
+    }
+
+    /// Warns if `using` or `natural` joins a text to another type. Such a join has no condition to rewrite.
+    private void checkJoinByName(Node join, List<Table> left, List<Table> right) {
+        List<String> using = join.texts("using_columns").stream().map(SqlTree::folded).toList();
+        left.stream()
+                .flatMap(table -> table.columns().members().stream())
+                .filter(column -> using.contains(column.name()) || join.text("ref_type").equals("NATURAL"))
+                .filter(column -> right.stream()
+                        .flatMap(table -> table.columns().find(column.name()).stream())
+                        .anyMatch(type -> isTextAndOther(type, column.type())))
+                .map(column -> OneLine.of(column.name()))
+                .forEach(name -> comparisons.warn("`using` or `natural` joins the text " + name + " to a number, a time"
+                        + " or an id, which can round the text, ignore its offset or miss the id; write"
+                        + " `a join b on a." + name + " = b." + name + "`"));
+    }
+
+    private static boolean isTextAndOther(SqlType one, SqlType other) {
+        return isText(one) != isText(other) && one != Plain.UNKNOWN && other != Plain.UNKNOWN;
+    }
+
+    private static boolean isText(SqlType type) {
+        return type == Plain.TEXT || type instanceof IdText;
+    }
+
+    /// The scope of expressions inside `from`, which can refer to some of its tables.
+    private static SqlScope reading(Node from, List<Table> tables, SqlScope outer) {
+        return outer.open(new SqlScope.Select(SqlEdits.select(List.of(), from), List.copyOf(tables)));
+    }
+
+    private Row columns(Node table, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+        return switch (table.text("type")) {
+            case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name")).orElseGet(() -> view(table));
+            case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
+            case "TABLE_FUNCTION" -> tableFunction(table, scope);
+            case "EXPRESSION_LIST" -> values(table, scope);
+            case "PIVOT" -> {
+                SqlScope inside = reading(table.node("source"), tables(table.node("source"), query, scope), scope);
+                expressions.visit(table.with("source", null), inside, Stage.ROWS);
+                readPivotIds(table);
+                yield SqlColumns.ofPivot(table, inside, comparisons::typeOf);
+            }
+            case "SHOW_REF" -> {
+                int before = orders.count();
+                Row columns = query(table.node("query"), scope);
+                if (table.text("show_type").equals("SUMMARY")) {
+                    orders.noteSummary(table.node("query"), columns, scope);
+                } else {
+                    // `describe` does not run its query.
+                    orders.keepFirst(before);
+                }
+                yield Row.UNKNOWN;
+            }
+            default -> Row.UNKNOWN;
+        };
+    }
+
+    /// Converts the texts in `on trace_id in (…)`. Their columns keep their names.
+    private void readPivotIds(Node pivot) throws QueryFailedException {
+        for (Node key : pivot.nodes("pivots")) {
+            List<Node> columns = key.nodes("pivot_expressions");
+            boolean isId = columns.size() == 1 && comparisons.commonType(columns) instanceof IdBytes;
+            for (Node entry : key.nodes("entries")) {
+                Node value = entry.node("star_expr");
+                if (isId && SqlEdits.isText(value)) {
+                    entry.put("alias", entry.text("alias").isEmpty() ? SqlEdits.literal(value) : entry.text("alias"));
+                    comparisons.compare("COMPARE_EQUAL", List.of(columns.getFirst(), value));
+                }
+            }
+        }
+    }
+
+    private Row tableFunction(Node table, SqlScope scope) throws SQLException, QueryFailedException {
+        Node function = table.node("function");
+        SqlType result = expressions.expression(function, scope, Stage.ROWS);
+        SqlType type = SqlEdits.isCall(function, "unnest") ? result : result.item();
+        List<Member> columns = new ArrayList<>(List.of(new Member(function.text("function_name"), type)));
+        if (table.text("with_ordinality").equals("WITH_ORDINALITY")) {
+            columns.add(new Member("ordinality", Plain.NUMBER));
+        }
+        // Without names for the columns, the alias of the table is a second name of its first column.
+        boolean hasTwoNames = !table.text("alias").isEmpty() && table.texts("column_name_alias").isEmpty();
+        if (hasTwoNames) {
+            columns.add(new Member(table.text("alias"), type));
+        }
+        return new Row(columns, !hasTwoNames);
+    }
+
+    private static Row view(Node table) {
+        for (Signal signal : Signal.values()) {
+            if (signal.label().equals(folded(table.text("table_name")))) {
+                return SqlType.of(signal);
+            }
+        }
+        return Row.UNKNOWN;
+    }
+
+    private Row values(Node table, SqlScope scope) throws SQLException, QueryFailedException {
+        expressions.visit(table.get("values"), scope, Stage.ROWS);
+        List<List<Node>> byColumn = new ArrayList<>();
+        for (Object row : table.get("values") instanceof List<?> rows ? rows : List.of()) {
+            List<Node> values = Node.of("row", row).nodes("row");
+            for (int i = 0; i < values.size(); i++) {
+                if (i == byColumn.size()) {
+                    byColumn.add(new ArrayList<>());
+                }
+                byColumn.get(i).add(values.get(i));
+            }
+        }
+        List<Member> columns = new ArrayList<>();
+        for (List<Node> values : byColumn) {
+            columns.add(new Member("col" + columns.size(), comparisons.unite(values)));
+        }
+        return new Row(columns, true);
+    }
+}

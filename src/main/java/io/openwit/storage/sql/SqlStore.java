@@ -1,0 +1,270 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
+import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
+import static io.openwit.storage.sql.QueryFailedException.Reason.FORBIDDEN;
+import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
+import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
+
+import io.openwit.model.Clocks;
+import io.openwit.model.Signal;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.Store;
+import java.io.IOException;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
+import org.apache.arrow.memory.BufferAllocator;
+import org.duckdb.DuckDBConnection;
+
+/// Runs SQL over the Parquet files and the landing files. Thread-safe.
+///
+/// Each query reads one [Snapshot], and so sees each row once.
+public final class SqlStore implements SqlQuery, AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(SqlStore.class.getName());
+    /// Maximum length of a statement. The engine's parser recurses without a limit, and a stack overflow ends the
+    /// process. That happens at 4,000 nested subqueries or 10,000 repetitions of `describe`. This limit and
+    /// [#MAX_BRACKETS] stay well below that.
+    private static final int MAX_SQL_CHARS = 32 << 10;
+
+    /// Maximum number of opening brackets in a statement, nested or not.
+    private static final int MAX_BRACKETS = 1000;
+
+    /// The engine's errors that a damaged file can cause.
+    private static final Pattern READ_ERROR =
+            Pattern.compile("^(Invalid Error|IO Error|INTERNAL Error|Serialization Error|Not implemented)|\\.parquet");
+
+    private final Store store;
+    private final LandedCopies copies;
+    private final StorageConfig config;
+    private final Clocks clocks;
+    private final BufferAllocator allocator;
+    private final Semaphore slots;
+
+    /// Guards the engine.
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private Engine engine;
+    private boolean closed;
+
+    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator) throws SQLException, IOException {
+        this.store = store;
+        this.copies = copies;
+        this.config = store.config;
+        this.clocks = store.clocks;
+        this.allocator = allocator;
+        this.slots = new Semaphore(config.maxQueries());
+        this.engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+    }
+
+    @Override
+    public void query(String sql, Visible visible, RowSink sink) throws QueryFailedException, IOException {
+        if (sql.length() > MAX_SQL_CHARS) {
+            throw new QueryFailedException(INVALID, "the statement has more than " + MAX_SQL_CHARS + " characters");
+        }
+        if (sql.chars().filter(c -> c == '(' || c == '[' || c == '{').count() > MAX_BRACKETS) {
+            throw new QueryFailedException(INVALID, "the statement has more than " + MAX_BRACKETS + " brackets");
+        }
+        long deadline = clocks.monotonicNanos() + config.queryTimeout().toNanos();
+        takeSlot();
+        try {
+            run(current(), sql, visible, deadline, sink, false);
+        } finally {
+            slots.release();
+        }
+    }
+
+    /// @param hasFailed whether the statement runs again, only to find out why it has failed
+    private void run(Engine current, String sql, Visible visible, long deadline, RowSink sink, boolean hasFailed)
+            throws QueryFailedException, IOException {
+        try {
+            SqlStatement statement = read(current, sql);
+            try (DuckDBConnection connection = current.connect()) {
+                // One transaction, in which `now()` is always the same.
+                connection.setAutoCommit(false);
+                Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
+                Map<Signal, NeededTimes> limited = statement.needed(connection);
+                statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, NeededTimes.ALL)));
+                try (Snapshot snapshot = Snapshot.take(store, copies, needed, visible, deadline)) {
+                    try {
+                        List<String> views = needed.entrySet().stream()
+                                .map(view -> current.viewStatement(
+                                        view.getKey(), snapshot.files(view.getKey()), view.getValue()))
+                                .toList();
+                        createViews(connection, views);
+                        if (hasFailed) {
+                            long nanosLeft = deadline - clocks.monotonicNanos();
+                            throw StreamedResult.causeOfFailure(connection, statement, nanosLeft);
+                        }
+                        answer(current, connection, views, statement, snapshot, deadline, sink);
+                    } catch (SQLException e) {
+                        replaceIfLost(current, e);
+                        findDamage(snapshot, e);
+                        throw e;
+                    }
+                }
+            }
+        } catch (SQLException e) {
+            replaceIfLost(current, e);
+            if (!hasFailed && StreamedResult.hasLostItsCause(e) && clocks.monotonicNanos() <= deadline) {
+                run(current, sql, visible, deadline, sink, true);
+            }
+            throw failed(e, deadline);
+        }
+    }
+
+    private static void findDamage(Snapshot snapshot, SQLException e) throws QueryFailedException {
+        String message = String.valueOf(e.getMessage());
+        if (READ_ERROR.matcher(message).find()) {
+            snapshot.findDamage(message);
+        }
+    }
+
+    private void takeSlot() throws QueryFailedException {
+        try {
+            if (slots.tryAcquire(config.queryTimeout().toNanos(), TimeUnit.NANOSECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new QueryFailedException(BUSY, config.maxQueries() + " queries are already running; try again later");
+    }
+
+    private Engine current() throws QueryFailedException {
+        lock.lock();
+        try {
+            if (closed) {
+                throw new QueryFailedException(FAILED, "storage is stopping");
+            }
+            return engine;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static SqlStatement read(Engine engine, String sql) throws SQLException, QueryFailedException {
+        try (DuckDBConnection connection = engine.connect()) {
+            return SqlStatement.read(connection, sql);
+        }
+    }
+
+    private static void createViews(DuckDBConnection connection, List<String> views) throws SQLException {
+        for (String view : views) {
+            Engine.execute(connection, view);
+        }
+    }
+
+    /// @param views the statements that have created the views of the connection
+    private void answer(
+            Engine current,
+            DuckDBConnection connection,
+            List<String> views,
+            SqlStatement query,
+            Snapshot snapshot,
+            long deadline,
+            RowSink sink)
+            throws SQLException, IOException, QueryFailedException {
+        try (Statement statement = connection.createStatement()) {
+            long nanosLeft = deadline - clocks.monotonicNanos();
+            try (ResultSet result = StreamedResult.open(connection, statement, query, nanosLeft)) {
+                List<String> warnings = new ArrayList<>();
+                snapshot.warning().ifPresent(warnings::add);
+                query.comparisonWarning().ifPresent(warnings::add);
+                if (query.ordersTexts()) {
+                    // The checks have a connection of their own, because they would end the streamed result.
+                    try (DuckDBConnection second = current.connect()) {
+                        createViews(second, views);
+                        query.warning(second, () -> deadline - clocks.monotonicNanos()).ifPresent(warnings::add);
+                    }
+                }
+                if (!warnings.isEmpty()) {
+                    sink.warning(String.join("; and ", warnings));
+                }
+                ResultRows rows = new ResultRows(allocator, result, query.localTimes());
+                long left = config.maxQueryRows();
+                left -= rows.copyTo(sink, left, () -> clocks.monotonicNanos() > deadline);
+                if (left < 0) {
+                    throw new QueryFailedException(
+                            TOO_LARGE, "the result has more than " + config.maxQueryRows() + " rows; use LIMIT");
+                }
+            }
+        }
+    }
+
+    private QueryFailedException failed(SQLException e, long deadline) {
+        // A tenant must not learn where the server keeps its files.
+        String message = OneLine.of(String.valueOf(e.getMessage()).replace(store.layout.root() + "/", ""));
+        if (clocks.monotonicNanos() > deadline || message.startsWith("INTERRUPT")) {
+            return new QueryFailedException(
+                    TOO_LARGE,
+                    "the query took longer than " + config.queryTimeout().toSeconds() + " s and was stopped",
+                    e);
+        }
+        if (message.startsWith("Out of Memory")) {
+            return new QueryFailedException(
+                    TOO_LARGE, "the query needs more memory than the SQL engine may use (" + config.sqlMemoryBytes()
+                            + " bytes)", e);
+        }
+        if (message.startsWith("Permission Error")) {
+            return new QueryFailedException(FORBIDDEN, message, e);
+        }
+        if (Engine.isFatal(e) || message.startsWith("IO Error")) {
+            LOG.log(Level.WARNING, "query failed: {0}", message);
+            return new QueryFailedException(FAILED, "storage failed: " + message, e);
+        }
+        boolean mayNeedNumber = message.startsWith("Binder Error") && message.contains("VARCHAR");
+        return new QueryFailedException(
+                INVALID, mayNeedNumber ? message + " (number(x) is the number in a text x)" : message, e);
+    }
+
+    private void replaceIfLost(Engine lost, SQLException e) {
+        if (Engine.isFatal(e)) {
+            lock.lock();
+            try {
+                replace(lost, e);
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /// Called under the lock. Queries that run in the old engine may still finish, and its memory is freed with the
+    /// last of them.
+    private void replace(Engine lost, SQLException cause) {
+        if (engine != lost || closed) {
+            return;
+        }
+        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(String.valueOf(cause.getMessage())));
+        try {
+            engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+            lost.close();
+        } catch (SQLException | IOException e) {
+            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        lock.lock();
+        try {
+            if (!closed) {
+                closed = true;
+                engine.close();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Reads and writes the syntax tree of a statement, in the JSON of the engine's `json_serialize_sql` and
+/// `json_deserialize_sql`.
+final class SqlTree {
+    /// Maximum nesting of the parsed statement. [SqlGuard] and [SqlRewriter] recurse once per level, and must fit into
+    /// any thread's stack even while their code is still interpreted, with the largest stack frames.
+    private static final int MAX_NESTING = 600;
+
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(MAX_NESTING)
+                    .maxStringLength(1 << 20)
+                    .build())
+            .build();
+
+    private SqlTree() {}
+
+    /// An object of the tree. Its values are nodes, lists, strings, booleans, [Digits] and null.
+    static final class Node extends LinkedHashMap<String, @Nullable Object> {
+        private static final long serialVersionUID = 1;
+
+        Node() {}
+
+        /// Makes a shallow copy.
+        Node(Node other) {
+            super(other);
+        }
+
+        /// @param members names, each followed by its value
+        static Node of(Object... members) {
+            Node node = new Node();
+            for (int i = 0; i < members.length; i += 2) {
+                node.put((String) members[i], members[i + 1]);
+            }
+            return node;
+        }
+
+        /// A shallow copy in which one member is different.
+        Node with(String name, @Nullable Object value) {
+            Node copy = new Node(this);
+            copy.put(name, value);
+            return copy;
+        }
+
+        /// The texts in the list with this name.
+        List<String> texts(String name) {
+            return get(name) instanceof List<?> list
+                    ? list.stream().filter(String.class::isInstance).map(String.class::cast).toList()
+                    : List.of();
+        }
+
+        /// The number with this name as it is written, or an empty string.
+        String digits(String name) {
+            return get(name) instanceof Digits(String text) ? text : "";
+        }
+
+        /// The text with this name, or an empty string.
+        String text(String name) {
+            return get(name) instanceof String text ? text : "";
+        }
+
+        /// The node with this name, or an empty node.
+        Node node(String name) {
+            return get(name) instanceof Node node ? node : new Node();
+        }
+
+        /// The nodes in the list with this name.
+        List<Node> nodes(String name) {
+            return get(name) instanceof List<?> list
+                    ? list.stream().filter(Node.class::isInstance).map(Node.class::cast).toList()
+                    : List.of();
+        }
+    }
+
+    /// A number, as it is written.
+    record Digits(String text) {}
+
+    static Node parse(String json) throws QueryFailedException {
+        try (JsonParser in = JSON.createParser(json)) {
+            in.nextToken();
+            if (read(in) instanceof Node tree) {
+                return tree;
+            }
+            throw new QueryFailedException(INVALID, "the statement cannot be read");
+        } catch (IOException e) {
+            throw new QueryFailedException(
+                    INVALID, "the statement is nested too deeply, or contains a string that is too long", e);
+        }
+    }
+
+    private static @Nullable Object read(JsonParser in) throws IOException {
+        return switch (in.currentToken()) {
+            case START_OBJECT -> {
+                Node object = new Node();
+                while (in.nextToken() == JsonToken.FIELD_NAME) {
+                    String name = in.currentName();
+                    in.nextToken();
+                    object.put(name, read(in));
+                }
+                yield object;
+            }
+            case START_ARRAY -> {
+                List<@Nullable Object> array = new ArrayList<>();
+                while (in.nextToken() != JsonToken.END_ARRAY) {
+                    array.add(read(in));
+                }
+                yield array;
+            }
+            case VALUE_TRUE -> true;
+            case VALUE_FALSE -> false;
+            case VALUE_NULL -> null;
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Digits(in.getText());
+            default -> in.getText();
+        };
+    }
+
+    static String write(Node tree) {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = JSON.createGenerator(text)) {
+            write(tree, out);
+        } catch (IOException e) {
+            throw new UncheckedIOException("a string cannot be written to", e);
+        }
+        return text.toString();
+    }
+
+    private static void write(@Nullable Object value, JsonGenerator out) throws IOException {
+        switch (value) {
+            case null -> out.writeNull();
+            case Map<?, ?> object -> {
+                out.writeStartObject();
+                for (Map.Entry<?, ?> member : object.entrySet()) {
+                    out.writeFieldName(String.valueOf(member.getKey()));
+                    write(member.getValue(), out);
+                }
+                out.writeEndObject();
+            }
+            case List<?> array -> {
+                out.writeStartArray();
+                for (Object item : array) {
+                    write(item, out);
+                }
+                out.writeEndArray();
+            }
+            case Boolean truth -> out.writeBoolean(truth);
+            case Digits number -> out.writeNumber(number.text());
+            default -> out.writeString(value.toString());
+        }
+    }
+
+    /// A copy that shares no node with the original.
+    static Node copy(Node tree) {
+        return copy(tree, UnaryOperator.identity());
+    }
+
+    /// @param source returns for each node of the tree the node that is copied in its place
+    static Node copy(Node tree, UnaryOperator<Node> source) {
+        Node copy = new Node();
+        source.apply(tree).forEach((name, value) -> copy.put(name, copyOf(value, source)));
+        return copy;
+    }
+
+    private static @Nullable Object copyOf(@Nullable Object value, UnaryOperator<Node> source) {
+        return switch (value) {
+            case Node node -> copy(node, source);
+            case List<?> list -> {
+                List<@Nullable Object> items = new ArrayList<>(list.size());
+                for (Object item : list) {
+                    items.add(copyOf(item, source));
+                }
+                yield items;
+            }
+            case null, default -> value;
+        };
+    }
+
+    /// The first wanted node in a part of the tree.
+    ///
+    /// @param isSearched whether the members of a node are searched
+    static Optional<Node> find(@Nullable Object value, Predicate<Node> isSearched, Predicate<Node> isWanted) {
+        if (value instanceof Node node && isWanted.test(node)) {
+            return Optional.of(node);
+        }
+        Iterable<?> parts =
+                switch (value) {
+                    case Node node when isSearched.test(node) -> node.values();
+                    case List<?> list -> list;
+                    case null, default -> List.of();
+                };
+        for (Object part : parts) {
+            Optional<Node> found = find(part, isSearched, isWanted);
+            if (found.isPresent()) {
+                return found;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Whether the node is a `select`, a set operation or a recursive common table expression.
+    static boolean isQuery(Node node) {
+        return node.text("type").endsWith("_NODE");
+    }
+
+    /// The name in the form in which the engine compares names: only ASCII letters are folded to lower case.
+    static String folded(String name) {
+        StringBuilder folded = new StringBuilder(name);
+        for (int i = 0; i < folded.length(); i++) {
+            char c = folded.charAt(i);
+            if (c >= 'A' && c <= 'Z') {
+                folded.setCharAt(i, (char) (c + ('a' - 'A')));
+            }
+        }
+        return folded.toString();
+    }
+}

@@ -1,0 +1,157 @@
+package io.openwit.storage.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.flight.BatchMetadata;
+import io.openwit.handoff.TestClocks;
+import io.openwit.model.BatchId;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.parquet.FileTimes;
+import io.openwit.simulation.SimulatedDisk;
+import io.openwit.simulation.SimulatedDisk.Operation;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.SteppedStore;
+import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.receive.Lander;
+import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.sql.Snapshot;
+import io.openwit.storage.sql.Visible;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// The work of a start, and of a query for recent rows, does not grow with what is stored.
+class HistoryTest {
+    private static final long DAY = Duration.ofDays(1).toNanos();
+    private static final int YEAR = 365;
+
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + YEAR * DAY);
+    private final StorageConfig config = RunningStorage.eager(SteppedStore.ROOT);
+    private final List<Path> opened = new ArrayList<>();
+
+    private static Rows ofDay(int day) {
+        return new Rows(day, "acme", SealedLogs.MIDNIGHT + day * DAY, 2);
+    }
+
+    private SimulatedDisk history(int days) throws IOException {
+        SimulatedDisk disk = new SimulatedDisk(1);
+        SteppedStore process = new SteppedStore(disk, config, clocks, 1);
+        for (int day = YEAR - days; day < YEAR; day++) {
+            process.land(ofDay(day));
+            SteppedStore.drain(process.converter);
+        }
+        SimulatedDisk left = disk.afterKill();
+        left.watch(new SimulatedDisk.Watcher() {
+            @Override
+            public void before(Operation operation, Path path) {
+                if (operation == Operation.OPEN && path.toString().contains("/parquet/")) {
+                    opened.add(path);
+                }
+            }
+        });
+        return left;
+    }
+
+    @Test
+    void aStartAfterAYearDoesWhatAStartAfterADayDoes() throws Exception {
+        SimulatedDisk day = history(1);
+        SimulatedDisk year = history(YEAR);
+
+        new SteppedStore(day, config, clocks, 1);
+        SteppedStore process = new SteppedStore(year, config, clocks, 1);
+
+        assertThat(year.operations()).isEqualTo(day.operations());
+        assertThat(process.land(new Rows(YEAR, "acme", clocks.wallNanos(), 1)))
+                .isEqualTo(new Lander.Stored(KnownBatches.Copy.FIRST));
+        assertThat(opened).isEmpty();
+        assertThat(process.land(ofDay(7))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        assertThat(opened).allMatch(file -> file.toString().contains("day=2026-01-08"));
+
+        opened.clear();
+        NeededTimes recent =
+                new NeededTimes(Map.of("event_time", NeededTimes.Period.ALWAYS.from(ofDay(YEAR - 1).time())));
+        try (Snapshot snapshot = process.snapshot(recent, Visible.ALL)) {
+            assertThat(process.bodies(snapshot)).containsExactly("364-0", "364-1", "365-0");
+        }
+        assertThat(opened).allMatch(file -> file.toString().contains("day=2026-12-31"));
+
+        process.keeper.step();
+        process.keeper.step();
+        process.scrubAll(clocks);
+        assertThat(process.telemetry.metrics().storageParquetFiles.get()).isEqualTo(YEAR);
+        assertThat(process.telemetry.metrics().storageCachedFiles.get()).isEqualTo(2);
+    }
+
+    /// Earlier releases did not keep their index.
+    @Test
+    void withoutItsIndexStorageStartsAtOnceAndStillKnowsEveryBatch() throws Exception {
+        SimulatedDisk disk = history(30);
+        Layout layout = new Layout(disk, SteppedStore.ROOT);
+        layout.empty(layout.known());
+
+        SteppedStore process = new SteppedStore(disk, config, clocks, 1);
+
+        assertThat(opened).isEmpty();
+        assertThat(process.land(ofDay(YEAR - 30))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        process.scrubAll(clocks);
+        assertThat(process.store.filter.isComplete()).isTrue();
+        for (int day = YEAR - 30; day < YEAR; day++) {
+            assertThat(process.land(ofDay(day))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        }
+        assertThat(process.alarms()).isEmpty();
+    }
+
+    @Test
+    void theScrubNoticesAnIndexThatLacksBatches() throws Exception {
+        SimulatedDisk disk = history(2);
+        disk.drop(SteppedStore.ROOT.resolve("known/n1-5e0f93aa-3/0"));
+        disk.drop(SteppedStore.ROOT.resolve("expected/known/n1-5e0f93aa-3/0.mark"));
+        SteppedStore process = new SteppedStore(disk, config, clocks, 1);
+
+        process.scrubAll(clocks);
+
+        assertThat(process.store.filter.isComplete()).isTrue();
+        assertThat(process.store.known.hasTaken(BatchId.parse(ofDay(YEAR - 1).id("n1")))).isTrue();
+    }
+
+    @Test
+    void theCacheOfMetadataHasALimit() {
+        Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+        FileCache cache = new FileCache(telemetry.metrics());
+        FileTimes times = new FileTimes(true, Map.of());
+
+        for (int day = 0; day < 2 * FileCache.MAX_FILES; day++) {
+            DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.ofEpochDay(day));
+            cache.put(new ParquetFile(Path.of("/" + day), partition, 1, 1, 0, List.of(), times, true, true));
+        }
+
+        assertThat(telemetry.metrics().storageCachedFiles.get()).isEqualTo(FileCache.MAX_FILES);
+    }
+
+    /// The whole copy has a row of the next day, which the other node has removed as a duplicate.
+    @Test
+    void aCopyOfAnotherNodeIsRecognisedInALaterDay() throws Exception {
+        SteppedStore process = new SteppedStore(history(1), config, clocks, 1);
+        Arrival shorter = new Rows(YEAR - 1, "acme", ofDay(YEAR - 2).time(), 1).from("n2");
+        byte[] json = new String(shorter.json(), UTF_8).replace("}", ",\"duplicates\":1}").getBytes(UTF_8);
+        List<Lander.Verdict> verdicts = new ArrayList<>();
+
+        process.lander.offer(
+                new Arrival(BatchMetadata.parse(json), json, shorter.sealed(), shorter.newestNanos()), verdicts::add);
+        process.lander.step();
+
+        assertThat(verdicts).containsExactly(new Lander.Stored(KnownBatches.Copy.OTHER_NODE));
+    }
+}

@@ -1,0 +1,116 @@
+package io.openwit.storage.maintenance;
+
+import static io.openwit.storage.StorageNodeTest.id;
+import static io.openwit.storage.StorageNodeTest.metadata;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.openwit.handoff.TestClocks;
+import io.openwit.model.Signal;
+import io.openwit.model.Stepper;
+import io.openwit.model.TenantId;
+import io.openwit.storage.RawPut;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.sql.Visible;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// 1,000 tenants send ten rows at a time.
+class ManyTenantsTest {
+    private static final int TENANTS = 1_000;
+    private static final int ROWS = 10;
+
+    @TempDir
+    Path dir;
+
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
+    private final List<ByteBuffer> batches = IntStream.range(0, TENANTS)
+            .mapToObj(tenant -> SealedLogs.of("t" + tenant, ROWS, "b"))
+            .toList();
+
+    private RunningStorage start() throws IOException {
+        StorageConfig config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), TENANTS * ROWS);
+        return new RunningStorage(config, Optional.empty(), clocks);
+    }
+
+    /// Sends a batch of each tenant. Together they fill a landing file.
+    private void send(RunningStorage storage, int round) {
+        try (RawPut put = storage.put().schema(Signal.LOGS)) {
+            for (int tenant = 0; tenant < TENANTS; tenant++) {
+                put.batch(metadata("t" + tenant, id(round * TENANTS + tenant), ROWS), batches.get(tenant).duplicate());
+            }
+            assertThat(put.finish().isOk()).isTrue();
+            assertThat(put.answered).hasSize(TENANTS);
+        }
+    }
+
+    /// Steps until there is nothing left to do, and returns the most files of storage that were open meanwhile. The
+    /// file `lock` is always one of them.
+    private long mostOpenFiles(Stepper stepper) throws IOException {
+        CompletableFuture<Void> work = CompletableFuture.runAsync(() -> {
+            while (stepper.step()) {
+                clocks.advanceMillis(1);
+            }
+        });
+        long[] most = new long[1];
+        Path home = dir.toRealPath();
+        await().atMost(Duration.ofMinutes(5)).pollInterval(Duration.ofMillis(10)).until(() -> {
+            most[0] = Math.max(most[0], openFilesBelow(home));
+            return work.isDone();
+        });
+        work.join();
+        return most[0];
+    }
+
+    private static long openFilesBelow(Path home) throws IOException {
+        try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
+            return open.filter(link -> leadsBelow(link, home)).count();
+        }
+    }
+
+    private static boolean leadsBelow(Path link, Path home) {
+        try {
+            return Files.readSymbolicLink(link).startsWith(home);
+        } catch (IOException closedMeanwhile) {
+            return false;
+        }
+    }
+
+    @Test
+    void eachTenantEndsWithOneFileAndFewFilesAreEverOpen() throws Exception {
+        try (RunningStorage storage = start()) {
+            for (int round = 0; round < 2; round++) {
+                send(storage, round);
+            }
+            assertThat(storage.number("select count(*) from logs", Visible.only(new TenantId("t7"))))
+                    .isEqualTo(2 * ROWS);
+
+            assertThat(mostOpenFiles(storage.node.converter())).isBetween(2L, 10L);
+            assertThat(RunningStorage.files(dir.resolve("parquet"), ".parquet")).hasSize(2 * TENANTS);
+
+            clocks.advanceMillis(MergeQueue.QUIET_NANOS / 1_000_000 + 1);
+            assertThat(mostOpenFiles(storage.node.keeper())).isBetween(2L, 10L);
+            assertThat(RunningStorage.files(dir.resolve("parquet"), ".parquet")).hasSize(TENANTS);
+            assertThat(storage.telemetry.alarms().standing()).isEmpty();
+        }
+        try (RunningStorage storage = start()) {
+            send(storage, 0);
+
+            assertThat(storage.number("select count(*) from (from logs select tenant group by 1 having count(*) = "
+                            + 2 * ROWS + ")"))
+                    .isEqualTo(TENANTS);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.StorageNodeTest.id;
+import static io.openwit.storage.StorageNodeTest.metadata;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.disk.DiskFile;
+import io.openwit.disk.FileDisk;
+import io.openwit.flight.BatchMetadata;
+import io.openwit.model.Signal;
+import io.openwit.parquet.ParquetFooter;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.files.BatchEncoder;
+import io.openwit.storage.files.LandedRows;
+import io.openwit.storage.files.LandingFile;
+import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CopiesInMemoryTest {
+    @TempDir
+    Path dir;
+
+    private final Metrics metrics = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop()).metrics();
+    private final CopiesInMemory copies = new CopiesInMemory(new FileDisk(), metrics);
+
+    private Path create(String name, long bytes) throws IOException {
+        Path file = copies.create(dir.resolve(name));
+        try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            out.write(ByteBuffer.allocate(1), bytes - 1);
+        }
+        return file;
+    }
+
+    @Test
+    void allCopiesTogetherHaveALimitAndADeletedOneMakesRoom() throws IOException {
+        Path large = create("large", CopiesInMemory.MAX_BYTES);
+        copies.checkLimit();
+        Path small = create("small", 1);
+
+        assertThatThrownBy(copies::checkLimit).hasMessageContaining("64 MiB").hasMessageContaining("make room");
+
+        copies.delete(large);
+        copies.checkLimit();
+        assertThat(metrics.storageCopiesInMemory.get()).isEqualTo(1);
+        copies.delete(small);
+        assertThat(dir).isEmptyDirectory();
+    }
+
+    @Test
+    void aCopyStaysInMemoryWhenOneOfItsBatchesCannotBeWritten() throws Exception {
+        List<Arrival> arrivals = new ArrayList<>();
+        // The second batch has fewer rows than its metadata says.
+        for (int rows : List.of(4, 5)) {
+            byte[] json = metadata("acme", id(rows), rows).getBytes(UTF_8);
+            arrivals.add(new Arrival(BatchMetadata.parse(json), json, SealedLogs.of("acme", 4, "b"), 0));
+        }
+        Path copy = dir.resolve("copy.parquet");
+        BatchEncoder encoder = new BatchEncoder(new FileDisk(), copies::checkLimit);
+
+        try (LandingFile file = LandingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
+                DiskFile in = new FileDisk().openForReading(file.path())) {
+            LandedRows landed = encoder.rowsOf(file.path(), in);
+            encoder.write(() -> copies.create(copy), Signal.LOGS, landed, file.append(arrivals), (batch, cause) -> {});
+        }
+
+        assertThat(copy).isSymbolicLink();
+        assertThat(ParquetFooter.read(new FileDisk(), copy).rows()).isEqualTo(4);
+        copies.delete(copy);
+        assertThat(metrics.storageCopiesInMemory.get()).isZero();
+    }
+}
