@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.openwit</groupId>
   <artifactId>openwit</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.3.0</version>
   <name>OpenWit</name>
   <description>The write path for logs, traces and metrics</description>
   <licenses>
@@ -19,6 +19,8 @@
     <skipTests>${maven.test.skip}</skipTests>
     <!-- Fail without a JDK 25, instead of using the `java` on the PATH: Maven itself may run on an older one. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
+    <!-- The jars that the script `openwit` runs. -->
+    <lib.directory>${project.basedir}/target/lib</lib.directory>
     <!-- The JVM flags of every process. io.openwit.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
@@ -129,6 +131,7 @@
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.13.0</version></dependency>
     <dependency>
       <groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.7-28</version>
+      <classifier>linux_amd64</classifier>
     </dependency>
     <dependency>
       <groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.12</version>
@@ -144,6 +147,9 @@
     <!-- The Kafka client for machines without librdkafka -->
     <dependency>
       <groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version>
+      <exclusions>
+        <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
+      </exclusions>
     </dependency>
 
     <!-- Metadata and storage -->
@@ -162,7 +168,10 @@
       <groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId><version>1.28.0</version>
     </dependency>
     <dependency><groupId>org.tukaani</groupId><artifactId>xz</artifactId><version>1.11</version></dependency>
-    <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><version>2.0.0.1</version></dependency>
+    <dependency>
+      <groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><version>2.0.0.1</version>
+      <classifier>linux_amd64</classifier>
+    </dependency>
 
     <!-- Command line and configuration -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
@@ -185,75 +194,13 @@
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId></dependency>
 
-    <!-- Tests -->
-    <dependency>
-      <groupId>org.apache.arrow</groupId><artifactId>flight-core</artifactId>
-      <version>${arrow.version}</version><scope>test</scope>
-      <exclusions>
-        <exclusion><groupId>org.apache.arrow</groupId><artifactId>arrow-memory-netty</artifactId></exclusion>
-        <exclusion>
-          <groupId>org.apache.arrow</groupId><artifactId>arrow-memory-netty-buffer-patch</artifactId>
-        </exclusion>
-        <exclusion><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId></exclusion>
-        <exclusion><groupId>org.apache.arrow</groupId><artifactId>arrow-compression</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId>
-      <version>1.11.0-alpha</version><scope>test</scope>
-    </dependency>
-    <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
-    <!-- The registry that Spring Boot applications send metrics with. -->
-    <dependency>
-      <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId>
-      <version>1.18.0</version><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>1.10.1</version><scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId>
-      <version>0.30.0</version><scope>test</scope>
-    </dependency>
-    <!-- A real Kafka broker, which tests and the demo start as a separate process. -->
+    <!-- A real Kafka broker, which the demo and the tests start as a separate process. -->
     <dependency>
       <groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId>
       <version>${kafka.version}</version><scope>test</scope>
-    </dependency>
-    <!-- parquet-java reads files of storage. Its classes refer to some of Hadoop's, which need no other library here. -->
-    <dependency>
-      <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId>
-      <version>${parquet.version}</version><scope>test</scope>
       <exclusions>
-        <exclusion><groupId>commons-pool</groupId><artifactId>commons-pool</artifactId></exclusion>
-        <exclusion><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId></exclusion>
+        <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId>
-      <version>${hadoop.version}</version><scope>test</scope>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId>
-      <version>${hadoop.version}</version><scope>test</scope>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId>
-      <version>${jmh.version}</version><scope>test</scope>
     </dependency>
   </dependencies>
 
@@ -281,59 +228,12 @@
           <fork>true</fork>
           <showWarnings>true</showWarnings>
           <compilerArgs>
-            <arg>-XDcompilePolicy=simple</arg>
             <!-- The compiler runs too briefly to profit from C2. Without C2 it needs half of the processor time. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+            <arg>-J-Xms512m</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
-        <executions>
-          <!-- Error Prone's check StringConcatToTextBlock crashes on some literals. -->
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:StringConcatToTextBlock:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.openwit -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-              <!-- Tests pass nulls on purpose, so they are compiled with Error Prone but without NullAway. -->
-              <compilerArgs combine.children="append">
-                <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
@@ -406,7 +306,7 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+              <outputDirectory>${lib.directory}</outputDirectory>
             </configuration>
           </execution>
           <!-- The other jars that a Kafka broker needs, for the demo with Kafka. DemoTest fails if one is missing. -->
@@ -422,7 +322,7 @@
                 com.yammer.metrics,commons-validator,net.sf.jopt-simple,net.sourceforge.argparse4j,org.bitbucket.b_c,
                 org.hdrhistogram,org.pcollections,org.yaml
               </includeGroupIds>
-              <outputDirectory>${project.build.directory}/lib/kafka</outputDirectory>
+              <outputDirectory>${lib.directory}/kafka</outputDirectory>
             </configuration>
           </execution>
         </executions>
@@ -430,7 +330,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
         <configuration>
-          <outputDirectory>${project.build.directory}/lib</outputDirectory>
+          <outputDirectory>${lib.directory}</outputDirectory>
           <archive>
             <manifest>
               <mainClass>io.openwit.cli.Main</mainClass>
@@ -439,6 +339,22 @@
             </manifest>
           </archive>
         </configuration>
+      </plugin>
+      <!-- Three libraries come only with the native code of all platforms. The package gets copies for Linux on x86-64. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version>
+        <executions>
+          <execution>
+            <id>one-platform</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <ant antfile="${project.basedir}/src/main/assembly/one-platform.xml"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- Writes target/openwit-VERSION.tar.gz. `./openwit` skips this, as it runs the jars in target/lib. -->
       <plugin>
@@ -462,6 +378,143 @@
   </build>
 
   <profiles>
+    <!-- The build of the script `openwit`. It has a directory of its own, so that its unchecked classes never look up to date to another build. -->
+    <profile>
+      <id>light</id>
+      <activation><property><name>light</name></property></activation>
+      <build><directory>${project.basedir}/target/light</directory></build>
+    </profile>
+    <!-- Every other build: the libraries of the tests, Error Prone and NullAway. -->
+    <profile>
+      <id>checked</id>
+      <activation><property><name>!light</name></property></activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.arrow</groupId><artifactId>flight-core</artifactId>
+          <version>${arrow.version}</version><scope>test</scope>
+          <exclusions>
+            <exclusion><groupId>org.apache.arrow</groupId><artifactId>arrow-memory-netty</artifactId></exclusion>
+            <exclusion>
+              <groupId>org.apache.arrow</groupId><artifactId>arrow-memory-netty-buffer-patch</artifactId>
+            </exclusion>
+            <exclusion><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId></exclusion>
+            <exclusion><groupId>org.apache.arrow</groupId><artifactId>arrow-compression</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId>
+          <version>1.11.0-alpha</version><scope>test</scope>
+        </dependency>
+        <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
+        <!-- The registry that Spring Boot applications send metrics with. -->
+        <dependency>
+          <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId>
+          <version>1.18.0</version><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>1.10.1</version><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId>
+          <version>0.30.0</version><scope>test</scope>
+        </dependency>
+        <!-- parquet-java reads files of storage. Its classes refer to some of Hadoop's, which need no other library here. -->
+        <dependency>
+          <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId>
+          <version>${parquet.version}</version><scope>test</scope>
+          <exclusions>
+            <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
+            <exclusion><groupId>commons-pool</groupId><artifactId>commons-pool</artifactId></exclusion>
+            <exclusion><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId>
+          <version>${hadoop.version}</version><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId>
+          <version>${hadoop.version}</version><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId>
+          <version>${jmh.version}</version><scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <!-- Error Prone's check StringConcatToTextBlock crashes on some literals. -->
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:StringConcatToTextBlock:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.openwit -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId>
+                      <version>${jmh.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                  <!-- Tests pass nulls on purpose, so they are compiled with Error Prone but without NullAway. -->
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- `mvn -Pbench -DskipTests verify` measures the tables of docs/performance.md; -Dbench=NAME only one. -->
     <profile>
       <id>bench</id>

@@ -19,10 +19,7 @@
       <destName>openwit.yaml</destName>
     </file>
     <file>
-      <source>LICENSE</source>
-    </file>
-    <file>
-      <source>${project.build.directory}/lib/openwit.jar</source>
+      <source>${lib.directory}/openwit.jar</source>
       <outputDirectory>lib</outputDirectory>
     </file>
   </files>
@@ -31,11 +28,30 @@
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
+      <!-- See one-platform.xml. -->
+      <excludes>
+        <exclude>at.yawk.lz4:lz4-java</exclude>
+        <exclude>org.apache.arrow:arrow-c-data</exclude>
+        <exclude>org.xerial.snappy:snappy-java</exclude>
+      </excludes>
     </dependencySet>
   </dependencySets>
   <fileSets>
     <fileSet>
-      <directory>${project.build.directory}/lib/kafka</directory>
+      <directory>${project.basedir}</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>LICENSE</include>
+        <include>*.md</include>
+        <include>docs/**</include>
+      </includes>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/one-platform</directory>
+      <outputDirectory>lib</outputDirectory>
+    </fileSet>
+    <fileSet>
+      <directory>${lib.directory}/kafka</directory>
       <outputDirectory>lib/kafka</outputDirectory>
     </fileSet>
   </fileSets>

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +26,13 @@ class PackageTest {
         assertThat(unpacked.code()).as(unpacked.errors()).isZero();
         Path home = files(place).getFirst();
         assertThat(files(home).stream().map(file -> file.getFileName().toString()))
-                .containsExactly("LICENSE", "bin", "etc", "lib");
+                .containsExactly(
+                        "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "bin", "docs",
+                        "etc", "lib");
+        assertThat(home.resolve("docs/durability.md")).isRegularFile();
+        assertThat(nativeLibraries(home.resolve("lib")))
+                .isNotEmpty()
+                .allMatch(name -> name.matches("(?i)(?!.*(bsd|sunos|mac|win)).*(amd64.*|x86_64.*\\.so)"));
 
         Ended checked = run(home, "bin/openwit", "config", "check", "etc/openwit.yaml");
         assertThat(checked.code()).as(checked.errors()).isZero();
@@ -32,6 +41,21 @@ class PackageTest {
         Ended demo = run(place, home.resolve("bin/openwit").toString(), "demo", "--kafka", "--seconds", "2");
         assertThat(demo.code()).as(demo.out() + demo.errors()).isZero();
         assertThat(demo.out()).contains("kafka: ");
+    }
+
+    private static List<String> nativeLibraries(Path lib) throws IOException {
+        List<String> names = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(lib)) {
+            for (Path jar : files.filter(Files::isRegularFile).toList()) {
+                try (ZipFile entries = new ZipFile(jar.toFile())) {
+                    entries.stream()
+                            .map(ZipEntry::getName)
+                            .filter(name -> name.matches(".*\\.(so(_\\w+)?|dll|dylib|jnilib)"))
+                            .forEach(names::add);
+                }
+            }
+        }
+        return names;
     }
 
     private static Path newestArchive() throws IOException {
