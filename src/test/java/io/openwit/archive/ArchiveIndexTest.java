@@ -13,6 +13,7 @@ import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.EmbeddedPostgresServer;
 import io.openwit.metastore.EmbeddedPostgresServerTest;
 import io.openwit.metastore.MetadataDatabase;
+import io.openwit.metastore.PostgresTemplate;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
@@ -21,7 +22,6 @@ import io.openwit.wal.FaultDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
@@ -62,8 +62,7 @@ class ArchiveIndexTest {
 
     @BeforeAll
     static void startPostgres() throws IOException {
-        postgres = EmbeddedPostgresServer.start(
-                postgresDirectory, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        postgres = PostgresTemplate.start(postgresDirectory);
     }
 
     @AfterAll

@@ -13,7 +13,6 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
@@ -48,7 +47,7 @@ class BatchTablesTest {
 
     @BeforeAll
     static void startPostgres() throws IOException {
-        postgres = EmbeddedPostgresServer.start(dir, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        postgres = PostgresTemplate.start(dir);
     }
 
     @AfterAll

@@ -14,7 +14,6 @@ import io.openwit.model.RoutingPlan;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +53,7 @@ class ControlTablesTest {
 
     @BeforeAll
     static void startPostgres() throws IOException {
-        postgres = EmbeddedPostgresServer.start(dir, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        postgres = PostgresTemplate.start(dir);
     }
 
     @AfterAll

@@ -21,9 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 public class EmbeddedPostgresServerTest {
-    /// All test classes share this folder, so that Postgres' programs are unpacked once.
-    public static final Path BINARIES = Path.of(System.getProperty("java.io.tmpdir"), "openwit-test-postgres");
-
     private static final NodeId NODE = new NodeId("n1");
 
     @TempDir
@@ -49,6 +46,7 @@ public class EmbeddedPostgresServerTest {
     void anOrphanOfAKilledProcessIsStoppedAndItsDataKept() throws Exception {
         Process owner = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
+                        "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Owner.class.getName(),
@@ -94,7 +92,7 @@ public class EmbeddedPostgresServerTest {
     }
 
     private EmbeddedPostgresServer start() throws IOException {
-        return EmbeddedPostgresServer.start(dir, BINARIES, new SecureRandom());
+        return EmbeddedPostgresServer.start(dir, PostgresTemplate.BINARIES, new SecureRandom());
     }
 
     private static void remember(EmbeddedPostgresServer server, long epoch) throws Exception {
@@ -116,7 +114,7 @@ public class EmbeddedPostgresServerTest {
         private Owner() {}
 
         public static void main(String[] arguments) throws Exception {
-            remember(EmbeddedPostgresServer.start(Path.of(arguments[0]), BINARIES, new SecureRandom()), 9);
+            remember(EmbeddedPostgresServer.start(Path.of(arguments[0]), PostgresTemplate.BINARIES, new SecureRandom()), 9);
             System.out.println("remembered");
             assertThat(System.in.read()).isNegative();
         }

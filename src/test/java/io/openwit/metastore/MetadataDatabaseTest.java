@@ -7,7 +7,6 @@ import io.openwit.metastore.BatchInfo.State;
 import io.openwit.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -35,7 +34,7 @@ class MetadataDatabaseTest {
 
     @BeforeAll
     static void startPostgres() throws IOException {
-        postgres = EmbeddedPostgresServer.start(dir, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        postgres = PostgresTemplate.start(dir);
     }
 
     @AfterAll

@@ -19,7 +19,6 @@ import java.lang.reflect.Proxy;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Instant;
@@ -60,7 +59,7 @@ class MetastoreTest {
 
     @BeforeAll
     static void startPostgres() throws IOException {
-        postgres = EmbeddedPostgresServer.start(postgresDir, EmbeddedPostgresServerTest.BINARIES, new SecureRandom());
+        postgres = PostgresTemplate.start(postgresDir);
     }
 
     @AfterAll

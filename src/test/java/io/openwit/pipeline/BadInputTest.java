@@ -37,7 +37,7 @@ class BadInputTest {
     private static final String LOGS_ONLY = "globex-token";
     private static final int TOO_LARGE = 5 << 20;
 
-    private static NodeProcess node;
+    private static NodeInJvm node;
     private static ManagedChannel channel;
 
     @BeforeAll
@@ -54,7 +54,7 @@ class BadInputTest {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());
-        node = NodeProcess.start(directory, "standalone", settings);
+        node = NodeInJvm.start(directory, "standalone", settings);
         channel = NettyChannelBuilder.forTarget(node.door("grpc")).usePlaintext().build();
     }
 
@@ -66,7 +66,7 @@ class BadInputTest {
 
     @AfterEach
     void theNextGoodRequestIsServed() throws Exception {
-        assertThat(node.isAlive()).isTrue();
+        assertThat(node.admin("/health/ready")).contains("\"ready\" : true");
         assertThat(Otlp.post(node, "logs", Otlp.logs("good", 0, 1), "Authorization", "Bearer " + ACME).statusCode())
                 .isEqualTo(200);
         assertThat(export(channel, ACME, Otlp.logs("good", 0, 1))).isEqualTo(Status.Code.OK);

@@ -38,7 +38,7 @@ class BrowserTest {
         Needs.tool("chromium", "chromium");
         Path script = ForeignClients.browserPage();
         HttpServer shop = shop(script);
-        try (NodeProcess node = node("http://127.0.0.1:" + shop.getAddress().getPort())) {
+        try (NodeInJvm node = node("http://127.0.0.1:" + shop.getAddress().getPort())) {
             assertThat(visit(shop, node, TOKEN)).containsExactly("json: sent", "protobuf: sent");
             await().atMost(LIMIT)
                     .ignoreExceptions()
@@ -51,7 +51,7 @@ class BrowserTest {
         }
     }
 
-    private NodeProcess node(String origin) throws IOException {
+    private NodeInJvm node(String origin) throws IOException {
         Path tokens = directory.resolve("tokens.yaml");
         String hash = Token.sha256Of(TOKEN);
         Files.writeString(tokens, "tokens:\n  - {id: shop, sha256: " + hash + ", tenant: acme}\n");
@@ -59,10 +59,10 @@ class BrowserTest {
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());
         settings.put("ingestion.http.cors.allowed_origins", origin);
-        return NodeProcess.start(directory, "standalone", settings);
+        return NodeInJvm.start(directory, "standalone", settings);
     }
 
-    private static List<String> names(NodeProcess node) throws IOException, InterruptedException {
+    private static List<String> names(NodeInJvm node) throws IOException, InterruptedException {
         return new Sql(node.url("admin", ""), TOKEN)
                 .rows("select name from traces order by name").stream().map(row -> row.get("name").asText()).toList();
     }
@@ -90,7 +90,7 @@ class BrowserTest {
     }
 
     /// Opens the page, and returns a line for each exporter.
-    private List<String> visit(HttpServer shop, NodeProcess node, String token) throws Exception {
+    private List<String> visit(HttpServer shop, NodeInJvm node, String token) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 "chromium",
                 "--headless",

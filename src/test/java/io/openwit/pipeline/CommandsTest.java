@@ -3,7 +3,6 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.pipeline.Shape.Deployment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +36,7 @@ class CommandsTest {
         settings.put("gateway.token_file", nodeToken.toString());
         settings.put("handoff.flight.token_file", nodeToken.toString());
 
-        try (Deployment nodes = Shape.SPLIT.start(directory, settings)) {
+        try (RolesInJvm nodes = RolesInJvm.start(directory, settings)) {
             Ended load = Ended.openwit(
                     directory, "load", "--target", "http://" + nodes.gateway().door("http"), "--protocol", "http",
                     "--rows-per-request", "50", "--connections", "1", "--rate", "1000", "--duration", "1s",
@@ -113,13 +112,13 @@ class CommandsTest {
     void theArchiveOfARunningNodeIsRestoredIntoAnotherStorageOnce() throws Exception {
         Path data = directory.resolve("data");
         Map<String, String> other = Shape.common(directory.resolve("other"), "s2");
-        try (Deployment node = Shape.STANDALONE.start(directory, Map.of());
-                NodeProcess target = NodeProcess.start(directory, "storage", other)) {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(data, "n1"));
+                NodeInJvm target = NodeInJvm.start(directory, "storage", other)) {
             for (int request = 0; request < 3; request++) {
-                Otlp.post(node.gateway(), "logs", Otlp.logs("shop", request * 20, 20));
+                Otlp.post(node, "logs", Otlp.logs("shop", request * 20, 20));
             }
             // These rows are duplicates.
-            Otlp.post(node.gateway(), "logs", Otlp.logs("shop", 40, 20));
+            Otlp.post(node, "logs", Otlp.logs("shop", 40, 20));
             await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
                 Ended ls = Ended.openwit(directory, "archive", "ls", data.toString(), "--signal", "logs");
                 assertThat(ls.code()).as(ls.errors()).isZero();

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.archive.ArchiveReader;
 import io.openwit.archive.ArchiveSelection;
 import io.openwit.disk.FileDisk;
+import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -37,16 +38,18 @@ class DamagedNodeTest {
     void aNodeWithADamagedLogStartsEachTimeAndDeliversTheRest() throws Exception {
         Path data = directory.resolve("data");
         Map<String, String> settings = Shape.common(data, "n1");
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             for (int i = 0; i < REQUESTS; i++) {
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", i * ROWS, ROWS)).statusCode()).isEqualTo(200);
             }
-            assertThat(node.terminate()).isZero();
         }
         damage(data);
 
         for (int start = 1; start <= 2; start++) {
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            // Closing a process kills it, so the second start follows a crash.
+            try (RunningNode node = start == 1
+                    ? NodeProcess.start(directory, "standalone", settings)
+                    : NodeInJvm.start(directory, "standalone", settings)) {
                 Sql sql = Sql.of(node);
                 int rest = (REQUESTS - 1) * ROWS;
                 await().atMost(Duration.ofSeconds(30))
@@ -60,7 +63,6 @@ class DamagedNodeTest {
                 if (start == 1) {
                     assertThat(health).contains("\"follower-position-damaged\"").contains("\"dedup-key-damaged\"");
                 }
-                node.kill();
             }
         }
     }
@@ -68,7 +70,7 @@ class DamagedNodeTest {
     @Test
     void aSegmentThatIsDeletedUnderARunningNodeIsAlarmedAndNothingMoreGoesThere() throws Exception {
         Path data = directory.resolve("data");
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", Shape.common(data, "n1"))) {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(data, "n1"))) {
             assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, ROWS)).statusCode()).isEqualTo(200);
             assertThat(node.admin("/health/ready")).doesNotContain("wal-");
 
@@ -100,7 +102,7 @@ class DamagedNodeTest {
                 Files.move(note, hidden);
                 Files.createDirectory(note);
             }
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", start * ROWS, ROWS)).statusCode()).isEqualTo(200);
                 if (hides) {
                     Files.delete(note);
@@ -108,11 +110,11 @@ class DamagedNodeTest {
                 }
                 int rows = (start + 1) * ROWS;
                 await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(archivedRows(data)).isEqualTo(rows));
-                assertThat(node.terminate()).isZero();
             }
-            for (String lost : List.of("wal", "storage", "postgres")) {
+            for (String lost : List.of("wal", "storage")) {
                 delete(data.resolve(lost));
             }
+            settings.put("metastore.postgres.connection_string", SharedPostgres.newDatabase());
         }
     }
 

@@ -49,7 +49,7 @@ class DeadLetterTest {
                 node.kill();
             }
             staysFailedWhileItsNoteIsDamaged(id, settings);
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 String url = node.url("admin", "").toString();
                 await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
                     Ended batch = Ended.openwit(directory, "batch", id, "--url", url);
@@ -85,7 +85,7 @@ class DeadLetterTest {
             storage.react((batch, answers) -> {});
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.port());
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 String url = node.url("admin", "").toString();
                 assertThat(Otlp.post(node, "logs", Otlp.logs("shop", 0, 30)).statusCode()).isEqualTo(200);
                 await().atMost(Duration.ofSeconds(30)).until(() -> !storage.received().isEmpty());
@@ -124,7 +124,7 @@ class DeadLetterTest {
         Files.writeString(note, whole);
     }
 
-    private List<String> letters(NodeProcess node) throws Exception {
+    private List<String> letters(RunningNode node) throws Exception {
         Ended ls = Ended.openwit(directory, "deadletter", "ls", "--url", node.url("admin", "").toString());
         assertThat(ls.code()).as(ls.errors()).isZero();
         return ls.out().lines().toList();

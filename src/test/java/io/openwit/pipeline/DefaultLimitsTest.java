@@ -115,7 +115,7 @@ class DefaultLimitsTest {
         settings.keySet().removeIf(key -> key.contains(".max_"));
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + server.getPort());
         settings.put("handoff.flight.compression", compression);
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             assertThat(Otlp.post(node.url("http", "/v1/logs"), "application/json", incompressible().getBytes(UTF_8)).statusCode()).isEqualTo(200);
 
             await().atMost(Duration.ofSeconds(30))

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class DemoTest {
     /// Starts the demo with the class path of a user. The class path of the tests would contain a Kafka broker.
@@ -26,8 +27,17 @@ class DemoTest {
                 how, Stream.concat(Stream.of("demo"), Stream.of(arguments)).toList(), directory.resolve("demo.err"));
     }
 
+    /// In a build, `PackageTest` runs the demo with `--kafka`.
+    static List<String> options() {
+        return List.of("--keep", "--kafka").subList(0, Effort.of(1, 2));
+    }
+
+    static List<Boolean> ends() {
+        return Effort.sample(List.of(true, false), 1);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"--keep", "--kafka"})
+    @MethodSource("options")
     void theDemoEndsWithZeroAndItsBooksBalance(String option, @TempDir Path directory) throws Exception {
         Process demo = launch(directory, "--seconds", "3", option);
         String out = new String(demo.getInputStream().readAllBytes(), UTF_8);
@@ -39,7 +49,7 @@ class DemoTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
+    @MethodSource("ends")
     void itsBrokerEndsWithIt(boolean killed, @TempDir Path directory) throws Exception {
         Process demo = launch(directory, "--kafka", "--seconds", "60");
         try (BufferedReader out = new BufferedReader(new InputStreamReader(demo.getInputStream(), UTF_8))) {

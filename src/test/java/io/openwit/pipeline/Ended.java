@@ -7,6 +7,7 @@ import io.openwit.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,10 @@ import picocli.CommandLine;
 public record Ended(int code, String out, String errors) {
     /// Runs a command inside the test's JVM until it ends. Its output is collected in files below `directory`.
     public static Ended openwit(Path directory, String... arguments) throws IOException, InterruptedException {
+        if (Collections.indexOfSubList(List.of(arguments), List.of("wal", "dump")) >= 0) {
+            // This command writes to the file descriptor itself, so that it notices a closed pipe.
+            return process(directory, arguments);
+        }
         Path out = Files.createTempFile(directory, "openwit", ".out");
         Path errors = Files.createTempFile(directory, "openwit", ".err");
         try (Captured captured = new Captured(out, errors)) {

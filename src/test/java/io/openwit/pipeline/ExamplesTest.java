@@ -34,17 +34,18 @@ class ExamplesTest {
         Needs.tool("mvn", "maven");
         run(python, interpreter, "-m", "grpc_tools.protoc", "-I", "../../src/main/proto", "--python_out=.",
                 "--grpc_python_out=.", "openwit/bulk/v1/bulk.proto");
-        run(java, "mvn", "-B", "-q", "compile");
-        try (Shape.Deployment nodes = Shape.SPLIT.start(directory, Map.of())) {
-            nodes.ingest().kill();
+        try (RolesInJvm nodes = RolesInJvm.start(directory, Map.of())) {
+            nodes.ingest().stop();
 
             String target = nodes.gateway().door("grpc");
             Started first = new Started(python, interpreter, "exporter.py", target);
             Started second = new Started(java, "mvn", "-B", "-q", "compile", "exec:exec", "-Dtarget=" + target);
             List<Started> exporters = List.of(first, second);
             try {
-                await().atMost(LIMIT).until(() -> first.output().contains("not taken yet: ")
-                        && second.output().contains("not taken yet: "));
+                for (Started exporter : exporters) {
+                    await().atMost(LIMIT).until(() -> exporter.output().contains("not taken yet: ") || !exporter.process.isAlive());
+                    assertThat(exporter.output()).contains("not taken yet: ");
+                }
                 nodes.ingest().startAgain();
 
                 for (Started exporter : exporters) {
@@ -95,6 +96,8 @@ class ExamplesTest {
                     .redirectOutput(output.toFile());
             String home = System.getProperty("java.home");
             builder.environment().put("JAVA_HOME", home);
+            // Maven and the exporter end before an optimising compiler would pay off.
+            builder.environment().merge("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC", (its, ours) -> its + " " + ours);
             builder.environment().merge("PATH", home + "/bin", (path, java) -> java + ":" + path);
             process = builder.start();
         }

@@ -6,11 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.guards.Effort;
 import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -37,55 +37,59 @@ class KafkaTest {
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 600;
     private static final int ROWS = 20;
-    private static final int KILLS = 3;
+    private static final int KILLS = Effort.of(2, 3);
+
+    /// The pause between sends while a test waits for the group.
+    private static final int PAUSE_MILLIS = Effort.of(100, 10);
+
+    private final String group = "pipeline-" + UUID.randomUUID();
 
     @Test
-    void everyRecordIsStoredOnceAfterThreeKills(@TempDir Path directory) throws Exception {
+    void everyRecordIsStoredOnceAfterSeveralKills(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
         Random random = new Random(seed);
-        Path brokerDirectory = directory.resolve("broker");
-        Files.createDirectories(brokerDirectory);
-        try (KafkaBroker broker = new KafkaBroker(brokerDirectory)) {
+        try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create(TOPIC, PARTITIONS);
             broker.create("otlp_logs_default", 1);
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.putAll(kafka(broker, 0));
             Map<String, String> first = new HashMap<>(settings);
             first.put("ingestion.kafka.properties.auto.commit.interval.ms", "3600000");
-            NodeProcess node = NodeProcess.start(directory, "standalone", first);
             try (KafkaProducer<byte[], byte[]> producer = broker.producer("zstd")) {
                 int sent = 0;
                 for (int kill = 1; kill <= KILLS; kill++) {
-                    sent = send(producer, sent, RECORDS * kill / KILLS);
-                    if (kill == 1) {
-                        awaitForcedAndNotCommitted(node, broker, sent);
-                    } else {
-                        TimeUnit.MILLISECONDS.sleep(random.nextInt(1500));
+                    try (NodeProcess node = NodeProcess.start(directory, "standalone", kill == 1 ? first : settings)) {
+                        sent = send(producer, sent, RECORDS * kill / KILLS);
+                        if (kill == 1) {
+                            awaitForcedAndNotCommitted(node, broker, sent);
+                        } else {
+                            TimeUnit.MILLISECONDS.sleep(random.nextInt(1500));
+                        }
+                        node.kill();
                     }
-                    node.kill();
                     settings.putAll(kafka(broker, kill));
-                    node = NodeProcess.start(directory, "standalone", settings);
                 }
+            }
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 awaitCommitted(broker, RECORDS);
                 assertStoredOnce(Sql.of(node), RECORDS, "seed " + seed);
                 assertLoadArrives(directory, broker, Sql.of(node));
-            } finally {
-                node.close();
             }
         }
     }
 
     /// Waits for the moment at which a kill causes all records to be read again.
-    private static void awaitForcedAndNotCommitted(NodeProcess node, KafkaBroker broker, int sent) throws Exception {
+    private void awaitForcedAndNotCommitted(NodeProcess node, KafkaBroker broker, int sent) throws Exception {
         await().atMost(Duration.ofSeconds(60)).until(() -> node.metric("openwit_kafka_records_total") == sent);
         assertThat(committed(broker).values()).allMatch(offset -> offset == 0);
     }
 
     /// @param life number of the start; odd and even starts use different clients
-    private static Map<String, String> kafka(KafkaBroker broker, int life) {
+    private Map<String, String> kafka(KafkaBroker broker, int life) {
         return Map.of(
                 "ingestion.kafka.client", CLIENTS.get(life % CLIENTS.size()),
                 "ingestion.sources.kafka.enabled", "true",
+                "ingestion.kafka.group_id", group,
                 "ingestion.kafka.brokers", broker.address(),
                 "ingestion.kafka.topics", "[{pattern: \"otlp_{signal}_{tenant}\"}]",
                 "ingestion.kafka.properties.session.timeout.ms", "6000");
@@ -95,11 +99,9 @@ class KafkaTest {
     /// continues from the committed offsets.
     @Test
     void partitionsThatMoveBetweenGatewaysLoseAndRepeatNothing(@TempDir Path directory) throws Exception {
-        Path brokerDirectory = directory.resolve("broker");
-        Files.createDirectories(brokerDirectory);
         List<NodeProcess> gateways = new ArrayList<>();
-        try (KafkaBroker broker = new KafkaBroker(brokerDirectory);
-                NodeProcess node = NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
+        try (KafkaBroker broker = KafkaBroker.shared();
+                NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
                 KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             broker.create(TOPIC, PARTITIONS);
             try {
@@ -107,12 +109,13 @@ class KafkaTest {
                 int sent = 0;
                 while (committed(broker).values().stream().mapToLong(Long::longValue).sum() == 0) {
                     sent = send(producer, sent, sent + PARTITIONS);
+                    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 }
                 // Records keep arriving while the second member starts and the group rebalances.
                 CompletableFuture<NodeProcess> second = CompletableFuture.supplyAsync(() -> gateway(directory, 2, broker, node));
                 while (!second.isDone() || second.join().metric("openwit_kafka_partitions") < 1) {
                     sent = send(producer, sent, sent + PARTITIONS);
-                    TimeUnit.MILLISECONDS.sleep(10);
+                    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 }
                 gateways.add(second.join());
                 sent = send(producer, sent, sent + RECORDS);
@@ -121,22 +124,27 @@ class KafkaTest {
                 }
                 assertCommittedIsStored(broker, node);
 
-                gateways.add(gateway(directory, 3, broker, node));
-                awaitCommitted(broker, sent);
-                assertStoredOnce(Sql.of(node), sent, "after a rebalance");
+                try (NodeInJvm _ = NodeInJvm.start(directory, "gateway", gatewaySettings(directory, 3, broker, node))) {
+                    awaitCommitted(broker, sent);
+                    assertStoredOnce(Sql.of(node), sent, "after a rebalance");
+                }
             } finally {
                 gateways.forEach(NodeProcess::close);
             }
         }
     }
 
-    private static NodeProcess gateway(Path directory, int number, KafkaBroker broker, NodeProcess node) {
+    private Map<String, String> gatewaySettings(Path directory, int number, KafkaBroker broker, RunningNode node) {
         String name = "g" + number;
-        Map<String, String> settings = Shape.common(directory.resolve(name), name);
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
         settings.put("gateway.ingest_nodes", "[" + node.door("bulk") + "]");
         settings.putAll(kafka(broker, number));
+        return settings;
+    }
+
+    private NodeProcess gateway(Path directory, int number, KafkaBroker broker, RunningNode node) {
         try {
-            return NodeProcess.start(directory, "gateway", settings);
+            return NodeProcess.start(directory, "gateway", gatewaySettings(directory, number, broker, node));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -144,7 +152,7 @@ class KafkaTest {
 
     /// Checks that all committed records are stored. No more records arrive, so they were in the WAL when they were
     /// committed.
-    private static void assertCommittedIsStored(KafkaBroker broker, NodeProcess node) throws Exception {
+    private void assertCommittedIsStored(KafkaBroker broker, RunningNode node) throws Exception {
         Map<Integer, Long> committed = committed(broker);
         assertThat(committed.values()).allMatch(offset -> offset > 0);
         node.awaitDone("handoff", Duration.ofSeconds(60));
@@ -180,7 +188,7 @@ class KafkaTest {
     }
 
     /// Waits until the group has committed all records.
-    private static void awaitCommitted(KafkaBroker broker, int sent) {
+    private void awaitCommitted(KafkaBroker broker, int sent) {
         await().atMost(Duration.ofSeconds(90)).ignoreExceptions().until(() -> {
             Map<Integer, Long> committed = committed(broker);
             return committed.size() == PARTITIONS && committed.values().stream().allMatch(offset -> offset == sent / PARTITIONS);
@@ -188,9 +196,9 @@ class KafkaTest {
     }
 
     /// The committed offsets by partition, without partitions that have none.
-    private static Map<Integer, Long> committed(KafkaBroker broker) throws Exception {
+    private Map<Integer, Long> committed(KafkaBroker broker) throws Exception {
         Map<Integer, Long> committed = new HashMap<>();
-        broker.admin().listConsumerGroupOffsets("openwit").partitionsToOffsetAndMetadata().get().forEach((partition, offset) -> {
+        broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().forEach((partition, offset) -> {
             if (partition.topic().equals(TOPIC)) {
                 committed.put(partition.partition(), offset.offset());
             }
@@ -200,11 +208,11 @@ class KafkaTest {
 
     /// `openwit load` can send to Kafka too.
     private static void assertLoadArrives(Path directory, KafkaBroker broker, Sql sql) throws Exception {
-        Process load = NodeProcess.launch(
-                List.of("load", "--target", "kafka://" + broker.address(), "--rows-per-request", "10", "--rate", "500", "--duration", "2s"),
-                directory.resolve("load.log"));
-        String report = new String(load.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(load.waitFor()).as(report).isZero();
+        Ended load = Ended.openwit(
+                directory, "load", "--target", "kafka://" + broker.address(), "--rows-per-request", "10", "--rate", "500",
+                "--duration", "2s");
+        String report = load.out();
+        assertThat(load.code()).as(report + load.errors()).isZero();
         Matcher acknowledged = Pattern.compile("acknowledged ([0-9,]+) ").matcher(report);
         assertThat(acknowledged.find()).as(report).isTrue();
         long rows = Long.parseLong(acknowledged.group(1).replace(",", ""));

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LoggersTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    private static NodeProcess node;
+    private static NodeInJvm node;
 
     /// The loggers wrote between these times. Those of JavaScript write whole milliseconds.
     private static Instant first;
@@ -39,7 +39,7 @@ class LoggersTest {
         List<Path> files = List.of(run(javaScript, directory), run(python, directory));
         last = Instant.now();
 
-        node = NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
+        node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
         for (Path file : files) {
             var answer = Otlp.post(node.url("http", "/v1/logs"), "application/x-ndjson", Files.readAllBytes(file));
             assertThat(new String(answer.body(), UTF_8)).as("answer to " + file).isEqualTo("{}");

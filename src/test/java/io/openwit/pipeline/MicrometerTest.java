@@ -44,8 +44,8 @@ class MicrometerTest {
 
     @Test
     void everyPointOfEveryStepIsFound(@TempDir Path directory) throws Exception {
-        try (NodeProcess node =
-                NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
+        try (NodeInJvm node =
+                NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
             CompositeMeterRegistry registry = new CompositeMeterRegistry();
             registry.add(registry(node, "cumulative"));
             registry.add(registry(node, "delta"));
@@ -61,7 +61,7 @@ class MicrometerTest {
     }
 
     /// A registry that notes what it sends.
-    private OtlpMeterRegistry registry(NodeProcess node, String temporality) {
+    private OtlpMeterRegistry registry(NodeInJvm node, String temporality) {
         Map<String, String> settings = Map.of(
                 "otlp.url", node.url("http", "/v1/metrics").toString(),
                 "otlp.step", "1s",
@@ -118,7 +118,7 @@ class MicrometerTest {
         return points;
     }
 
-    private static List<String> stored(NodeProcess node) throws IOException, InterruptedException {
+    private static List<String> stored(NodeInJvm node) throws IOException, InterruptedException {
         List<String> points = new ArrayList<>();
         for (JsonNode row : Sql.of(node).rows("select name, epoch_ns(time) as nanos, coalesce(value, count) as number,"
                 + " bucket_counts from metrics")) {

@@ -18,7 +18,7 @@ public final class NodeInJvm extends RunningNode {
     private static final Logger LOG = Logger.getLogger(NodeInJvm.class.getName());
 
     /// How long [#close] lets followers catch up. A test often leaves a backlog behind that no storage will take.
-    private static final String SHUTDOWN_MS = "2000";
+    private static final String SHUTDOWN_MS = "10000";
 
     private final String role;
     private final Optional<Path> file;

@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.cli.Main;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -49,32 +50,33 @@ public final class NodeProcess extends RunningNode implements Killable {
         How with(List<String> moreFlags) {
             return new How(wrapper, Stream.concat(flags.stream(), moreFlags.stream()).toList(), classPath);
         }
+
+        /// The command that runs a program; the caller adds its arguments.
+        List<String> java(Class<?> program) {
+            List<String> command = new ArrayList<>(wrapper);
+            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+            command.addAll(JVM_FLAGS);
+            command.addAll(flags);
+            command.addAll(List.of("-cp", classPath, program.getName()));
+            return command;
+        }
     }
 
     private final How how;
     private final String role;
-    private final List<String> options;
     private Process process;
 
-    private NodeProcess(How how, String role, List<String> options, Map<String, String> settings, Path log)
+    private NodeProcess(How how, String role, Map<String, String> settings, Path log)
             throws IOException {
         super(settings, log);
         this.how = how;
         this.role = role;
-        this.options = options;
         process = launch();
     }
 
     /// Starts `openwit run` with `--set` for each of `settings` and waits for its `ready` line.
     public static NodeProcess start(Path logDirectory, String role, Map<String, String> settings) throws IOException {
         return ready(launch(How.plain(), logDirectory, role, settings));
-    }
-
-    /// Starts a standalone node with a configuration file, and with `--set` for each of `settings`.
-    static NodeProcess startWithFile(Path logDirectory, Path file, Map<String, String> settings) throws IOException {
-        Path log = Files.createTempFile(logDirectory, "standalone-", ".log");
-        return ready(new NodeProcess(
-                How.plain(), "standalone", List.of("--config", file.toString()), settings, log));
     }
 
     private static NodeProcess ready(NodeProcess node) throws IOException {
@@ -90,12 +92,11 @@ public final class NodeProcess extends RunningNode implements Killable {
     /// Starts `openwit run` without waiting for the `ready` line; see [#awaitReady].
     public static NodeProcess launch(How how, Path logDirectory, String role, Map<String, String> settings)
             throws IOException {
-        return new NodeProcess(how, role, List.of(), settings, Files.createTempFile(logDirectory, role + "-", ".log"));
+        return new NodeProcess(how, role, settings, Files.createTempFile(logDirectory, role + "-", ".log"));
     }
 
     private Process launch() throws IOException {
         List<String> arguments = new ArrayList<>(List.of("run", "--role", role));
-        arguments.addAll(options);
         assignments().forEach(assignment -> arguments.addAll(List.of("--set", assignment)));
         return launch(how, arguments, log);
     }
@@ -113,11 +114,7 @@ public final class NodeProcess extends RunningNode implements Killable {
     }
 
     static Process launch(How how, List<String> arguments, Path log) throws IOException {
-        List<String> command = new ArrayList<>(how.wrapper);
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(JVM_FLAGS);
-        command.addAll(how.flags);
-        command.addAll(List.of("-cp", how.classPath, "io.openwit.cli.Main"));
+        List<String> command = how.java(Main.class);
         command.addAll(arguments);
         return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))

@@ -32,7 +32,7 @@ class PythonFlightServerTest {
         try {
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + server.inputReader(UTF_8).readLine());
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 for (int i = 0; i < REQUESTS; i++) {
                     send(node, "careless", i);
                     send(node, "acme", i);
@@ -62,7 +62,7 @@ class PythonFlightServerTest {
         }
     }
 
-    private static void send(NodeProcess node, String tenant, int request) throws Exception {
+    private static void send(NodeInJvm node, String tenant, int request) throws Exception {
         byte[] body = Otlp.logs(tenant, request * ROWS, ROWS);
         assertThat(Otlp.post(node, "logs", body, "X-OpenWit-Tenant", tenant).statusCode()).isEqualTo(200);
     }

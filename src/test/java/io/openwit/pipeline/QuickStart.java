@@ -1,23 +1,27 @@
 package io.openwit.pipeline;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.jar.JarOutputStream;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import java.util.zip.ZipOutputStream;
 
-/// Makes starts of the program almost twice as fast, for tests that start it dozens of times. A node takes some requests
-/// and ends, and its loaded classes are kept in a cache (JEP 483). The cache needs a class path that consists only of
-/// jars.
+/// Makes starts of the program cheap, for tests that start it dozens of times. The classes that [Training] loads are
+/// kept in a cache (JEP 483), which needs a class path that consists only of jars. The SQL engine's library (70 MB) is
+/// unpacked once, instead of by each process.
 ///
 /// The first test that starts a process creates jars and cache. All concurrent tests use them, and so do later builds
 /// of the same classes.
@@ -27,6 +31,8 @@ final class QuickStart {
     /// Lists the inputs of the other files. This file is written last.
     private static final Path MADE_OF = DIRECTORY.resolve("made-of.txt");
 
+    private static final String TRAINING = Training.class.getName().replace('.', '/') + ".class";
+    private static final String LIBRARY = "libduckdb_java.so_";
     private static final Logger LOG = Logger.getLogger(QuickStart.class.getName());
 
     private static NodeProcess.How how;
@@ -53,7 +59,10 @@ final class QuickStart {
                 .toList();
         Path own = DIRECTORY.resolve("classes.jar");
         Path archive = DIRECTORY.resolve("classes.aot");
+        Path engine = entries.stream().filter(entry -> entry.getFileName().toString().startsWith("duckdb_jdbc")).findFirst().orElseThrow();
+        Path bareEngine = DIRECTORY.resolve("engine.jar");
         String jars = Stream.concat(Stream.of(own), entries.stream().filter(Files::isRegularFile))
+                .map(jar -> jar.equals(engine) ? bareEngine : jar)
                 .map(Path::toString)
                 .collect(Collectors.joining(":"));
 
@@ -66,7 +75,12 @@ final class QuickStart {
                         add(entry, out);
                     }
                 }
+                out.putNextEntry(new ZipEntry(TRAINING));
+                try (InputStream training = Training.class.getResourceAsStream("/" + TRAINING)) {
+                    training.transferTo(out);
+                }
             }
+            separateLibrary(engine, bareEngine);
             Files.deleteIfExists(archive);
             keepClasses(jars, archive);
             Files.writeString(MADE_OF, madeOf);
@@ -75,24 +89,43 @@ final class QuickStart {
         return new NodeProcess.How(List.of(), flags, jars);
     }
 
+    /// Copies the driver's jar without its libraries, and puts that for this machine beside the copy. The driver looks there
+    /// if its jar has none.
+    private static void separateLibrary(Path engine, Path bare) throws IOException {
+        String own = LIBRARY + "linux_" + System.getProperty("os.arch").replace("aarch64", "arm64");
+        try (ZipFile in = new ZipFile(engine.toFile());
+                ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(bare))) {
+            for (ZipEntry entry : in.stream().toList()) {
+                if (entry.getName().equals(own)) {
+                    Files.copy(in.getInputStream(entry), bare.resolveSibling(own), StandardCopyOption.REPLACE_EXISTING);
+                } else if (!entry.getName().startsWith(LIBRARY)) {
+                    out.putNextEntry(new ZipEntry(entry.getName()));
+                    in.getInputStream(entry).transferTo(out);
+                }
+            }
+        }
+    }
+
     private static void keepClasses(String jars, Path archive) throws IOException {
         Path made = archive.resolveSibling("made.aot");
-        NodeProcess.How keeping = new NodeProcess.How(List.of(), List.of("-XX:AOTCacheOutput=" + made), jars);
-        Path data = Files.createTempDirectory(DIRECTORY, "node");
-        try (NodeProcess node = NodeProcess.launch(keeping, DIRECTORY, "standalone", Shape.withEmbeddedPostgres(data, "n1"))) {
-            node.awaitReady();
-            Otlp.post(node, "logs", Otlp.logs("shop", 0, 10));
-            Otlp.post(node, "traces", Otlp.traces("shop", 0, 10));
-            Otlp.post(node, "metrics", Otlp.metrics("shop", 0, 10));
-            node.awaitDone("handoff", Duration.ofSeconds(30));
-            node.admin("/metrics");
-            node.terminate();
+        Path log = archive.resolveSibling("training.log");
+        Path data = Files.createTempDirectory(DIRECTORY, "nodes");
+        List<String> command = new NodeProcess.How(List.of(), List.of("-XX:AOTCacheOutput=" + made), jars).java(Training.class);
+        command.add(data.toString());
+        Shape.common(data, "n1").forEach((key, value) -> command.add(key + "=" + value));
+        Process training = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        try {
+            if (!training.waitFor(5, TimeUnit.MINUTES) || training.exitValue() != 0) {
+                throw new IOException("the training failed; see " + log);
+            }
             Files.move(made, archive);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException e) {
             // The tests then start processes without the cache, and show any fault of the node itself.
             LOG.log(Level.WARNING, "cannot create the class cache", e);
         } catch (InterruptedException e) {
             throw new IOException("interrupted", e);
+        } finally {
+            training.destroyForcibly();
         }
         org.assertj.core.util.Files.delete(data.toFile());
     }

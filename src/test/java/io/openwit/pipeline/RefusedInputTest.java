@@ -45,13 +45,13 @@ class RefusedInputTest {
 
     @Test
     void itIsSentAgainAndStoredOnceThoughTheNodeForgotThatItWas() throws Exception {
-        Path brokerDirectory = Files.createDirectories(directory.resolve("broker"));
-        try (KafkaBroker broker = new KafkaBroker(brokerDirectory)) {
+        try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create("orders", 1);
             String json = "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"timeUnixNano\":\"" + WHOLE_SECOND
                     + "\",\"body\":{\"stringValue\":\"in json\"}}]}]}]}";
             broker.send("orders", 0, List.of(json.getBytes(UTF_8), withoutExactTimes("in a record")));
             settings.put("ingestion.sources.kafka.enabled", "true");
+            settings.put("ingestion.kafka.group_id", "refused-input");
             settings.put("ingestion.kafka.brokers", broker.address());
             settings.put("ingestion.kafka.topics", "[{pattern: orders, signal: logs, tenant: acme}]");
             settings.put("ingestion.kafka.properties.session.timeout.ms", "6000");
@@ -66,7 +66,7 @@ class RefusedInputTest {
             }
             settings.put("ingestion.kafka.topics", "[{pattern: orders, signal: logs, tenant: acme, format: otlp_json}]");
             settings.put("validation.time.max_past", "3650d");
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 Path kept = copy(Path.of(settings.get("node.data_dir"), "deadletter"), directory.resolve("kept"));
                 assertThat(deadletter(node, "redrive").out()).contains("3 stored, 0 refused");
                 assertThat(letters(node)).containsExactly("there are no dead letters");
@@ -87,7 +87,7 @@ class RefusedInputTest {
         }
     }
 
-    private void assertTold(NodeProcess node) throws Exception {
+    private void assertTold(RunningNode node) throws Exception {
         List<String> letters = letters(node);
         String rows = only(letters, "orders/0 offset 1: time is too far");
         String record = only(letters, "orders/0 offset 0: not an OTLP request");
@@ -116,17 +116,17 @@ class RefusedInputTest {
         return to;
     }
 
-    private static List<String> bodies(NodeProcess node) throws Exception {
+    private static List<String> bodies(RunningNode node) throws Exception {
         return Sql.of(node).rows("select body from logs order by body").stream().map(row -> row.get("body").asText()).toList();
     }
 
-    private List<String> letters(NodeProcess node) throws Exception {
+    private List<String> letters(RunningNode node) throws Exception {
         Ended ls = deadletter(node, "ls");
         assertThat(ls.code()).as(ls.errors()).isZero();
         return ls.out().lines().toList();
     }
 
-    private Ended deadletter(NodeProcess node, String command, String... more) throws Exception {
+    private Ended deadletter(RunningNode node, String command, String... more) throws Exception {
         String url = node.url("admin", "").toString();
         return more.length == 0
                 ? Ended.openwit(directory, "deadletter", command, "--url", url)

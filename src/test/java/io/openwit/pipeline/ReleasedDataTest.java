@@ -24,8 +24,9 @@ class ReleasedDataTest {
         assertThat(Ended.openwit(directory, "archive", "verify", data.toString()).code()).isZero();
         assertThat(Ended.openwit(directory, "wal", "verify", data.toString()).code()).isZero();
 
-        Map<String, String> settings = Shape.common(data, "release");
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        // The node opens the data of the embedded Postgres of that release.
+        Map<String, String> settings = Shape.withoutPostgres(data, "release");
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             for (String signal : new String[] {"logs", "traces", "metrics"}) {
                 String sql = "select count(*) as all_rows, count(distinct attributes['seq']) as different,"
                         + " max(attributes['seq']::int) as last from " + signal;

@@ -30,7 +30,7 @@ class RenewedTokensTest {
         settings.put("storage_node.tokens_file", tokens.toString());
         settings.put("gateway.token_file", own.toString());
         settings.put("handoff.flight.token_file", own.toString());
-        try (Shape.Deployment nodes = Shape.SPLIT.start(directory, settings)) {
+        try (RolesInJvm nodes = RolesInJvm.start(directory, settings)) {
             send(nodes, 0);
             await().atMost(LIMIT).until(() -> stored(nodes) == 10);
 
@@ -43,15 +43,15 @@ class RenewedTokensTest {
         }
     }
 
-    private static void send(Shape.Deployment nodes, int first) throws Exception {
+    private static void send(RolesInJvm nodes, int first) throws Exception {
         assertThat(Otlp.post(nodes.gateway(), "logs", Otlp.logs("shop", first, 10)).statusCode()).isEqualTo(200);
     }
 
-    private static long stored(Shape.Deployment nodes) throws Exception {
+    private static long stored(RolesInJvm nodes) throws Exception {
         return nodes.sql().number("select count(*) from logs");
     }
 
-    private static double refused(NodeProcess node) throws Exception {
+    private static double refused(NodeInJvm node) throws Exception {
         return node.metric("openwit_audit_events_total{event=\"access_refused\"}");
     }
 

@@ -22,7 +22,7 @@ class RulesTest {
     void rulesOfTheFileApplyToStoredRowsAndChangeWithoutARestart() throws Exception {
         Path file = directory.resolve("openwit.yaml");
         Files.writeString(file, "normalisation.drop: [password]\n");
-        try (NodeProcess node = NodeProcess.startWithFile(directory, file, Shape.common(directory.resolve("data"), "n1"))) {
+        try (NodeInJvm node = NodeInJvm.startWithFile(directory, file, Shape.common(directory.resolve("data"), "n1"))) {
             send(node, "first");
             assertThat(node.admin("/api/schemas?tenant=default&signal=logs").replaceAll("\\s", ""))
                     .contains("{\"key\":\"code\",\"type\":\"string\",\"types\":{\"string\":1},\"conflicts\":0}");
@@ -43,7 +43,7 @@ class RulesTest {
         }
     }
 
-    private static String send(NodeProcess node, String message, String... headers) throws Exception {
+    private static String send(NodeInJvm node, String message, String... headers) throws Exception {
         var answer = Otlp.post(
                 node.url("http", "/v1/logs"), "application/x-ndjson", LINE.formatted(message).getBytes(UTF_8), headers);
         assertThat(answer.statusCode()).isEqualTo(200);

@@ -28,11 +28,11 @@ class SdkBurstsTest {
     /// The SDK for Java drops requests while 5 wait for their answers, and that for JavaScript while 30 do.
     private static final int REQUESTS = 5;
 
-    private static NodeProcess node;
+    private static NodeInJvm node;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        node = NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
+        node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
     }
 
     @AfterAll

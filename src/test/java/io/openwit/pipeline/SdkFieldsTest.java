@@ -43,7 +43,6 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.openwit.model.Signal;
 import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,22 +60,23 @@ class SdkFieldsTest {
     private static final Instant EVENT = Instant.parse("2026-03-01T12:34:56.123456789Z");
 
     private static KafkaBroker broker;
-    private static NodeProcess node;
+    private static NodeInJvm node;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException, InterruptedException {
-        broker = new KafkaBroker(Files.createDirectory(directory.resolve("broker")));
+        broker = KafkaBroker.shared();
         for (Signal signal : Signal.values()) {
             broker.create("otlp_" + signal.label() + "_default", 1);
             broker.create("json_" + signal.label() + "_default", 1);
         }
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("ingestion.sources.kafka.enabled", "true");
+        settings.put("ingestion.kafka.group_id", "sdk-fields");
         settings.put("ingestion.kafka.brokers", broker.address());
         settings.put(
                 "ingestion.kafka.topics",
                 "[{pattern: \"otlp_{signal}_{tenant}\"}, {pattern: \"json_{signal}_{tenant}\", format: otlp_json}]");
-        node = NodeProcess.start(directory, "standalone", settings);
+        node = NodeInJvm.start(directory, "standalone", settings);
     }
 
     @AfterAll

@@ -60,7 +60,7 @@ class SeveralEndpointsTest {
             }
 
             settings.put("handoff.flight.endpoints", "[" + toA + ", c=grpc://127.0.0.1:" + c.port() + "]");
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 assertThat(node.errors()).contains("batches still go to an endpoint that is not configured", "b=grpc://127.0.0.1:" + portOfB);
                 post(node, SECOND);
                 await().atMost(Duration.ofSeconds(30))
@@ -83,7 +83,7 @@ class SeveralEndpointsTest {
 
     /// Waits until Postgres shows all batches of these tenants as stored, and at least one batch of each other tenant
     /// as not stored.
-    private static void awaitStored(NodeProcess node, Collection<String> tenants) {
+    private static void awaitStored(RunningNode node, Collection<String> tenants) {
         for (String tenant : TENANTS) {
             await(tenant).atMost(Duration.ofSeconds(30))
                     .until(() -> states(node, tenant).matches("(STORED )+"), stored -> stored == tenants.contains(tenant));
@@ -91,7 +91,7 @@ class SeveralEndpointsTest {
     }
 
     /// The states of the tenant's batches, each followed by a space.
-    private static String states(NodeProcess node, String tenant) throws Exception {
+    private static String states(RunningNode node, String tenant) throws Exception {
         String batches = Otlp.HTTP
                 .send(
                         HttpRequest.newBuilder(node.url("admin", "/api/batches"))
@@ -116,7 +116,7 @@ class SeveralEndpointsTest {
     }
 
     /// Sends one row of each tenant.
-    private static void post(NodeProcess node, int row) throws Exception {
+    private static void post(RunningNode node, int row) throws Exception {
         for (String tenant : TENANTS) {
             assertThat(Otlp.post(node, "logs", Otlp.logs("shop", row, 1), "Authorization", "Bearer " + tenant).statusCode())
                     .isEqualTo(200);

@@ -4,7 +4,9 @@ import io.openwit.metastore.PostgresTemplate;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /// The two ways to run the same jar: all roles in one process, or one process per role.
@@ -21,7 +23,7 @@ public enum Shape {
     }
 
     private static Deployment standalone(Path directory, Map<String, String> extra) throws IOException {
-        Map<String, String> settings = common(directory.resolve("data"), "n1");
+        Map<String, String> settings = withoutPostgres(directory.resolve("data"), "n1");
         settings.putAll(extra);
         NodeProcess node = NodeProcess.start(directory, "standalone", settings);
         return new Deployment(node, node, node, null);
@@ -32,34 +34,48 @@ public enum Shape {
     /// @param wayToStorage maps storage's port to the one that the ingest node uses
     static Deployment split(Path directory, Map<String, String> extra, Way wayToStorage) throws IOException {
         PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-        NodeProcess storage = null;
-        NodeProcess ingest = null;
+        Map<String, String> all = new LinkedHashMap<>(extra);
+        all.put("metastore.postgres.connection_string", postgres.connectionString());
         try {
-            Map<String, String> storageSettings = common(directory.resolve("storage"), "s1");
-            storageSettings.putAll(extra);
-            storage = NodeProcess.start(directory, "storage", storageSettings);
-
-            Map<String, String> ingestSettings = common(directory.resolve("ingest"), "n1");
-            ingestSettings.putAll(extra);
-            ingestSettings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + wayToStorage.to(storage.port("flight")));
-            ingestSettings.put("metastore.postgres.connection_string", postgres.connectionString());
-            ingest = NodeProcess.start(directory, "ingest", ingestSettings);
-
-            Map<String, String> gatewaySettings = common(directory.resolve("gateway"), "g1");
-            gatewaySettings.putAll(extra);
-            gatewaySettings.put("gateway.ingest_nodes", "[" + ingest.door("bulk") + "]");
-            NodeProcess gateway = NodeProcess.start(directory, "gateway", gatewaySettings);
-            return new Deployment(gateway, ingest, storage, postgres);
+            List<NodeProcess> nodes =
+                    startRoles(directory, all, wayToStorage, (role, settings) -> NodeProcess.start(directory, role, settings));
+            return new Deployment(nodes.get(0), nodes.get(1), nodes.get(2), postgres);
         } catch (IOException | RuntimeException e) {
-            if (ingest != null) {
-                ingest.close();
-            }
-            if (storage != null) {
-                storage.close();
-            }
             postgres.close();
             throw e;
         }
+    }
+
+    /// Returns a gateway, its ingest node, and that node's storage, in this order.
+    static <N extends RunningNode> List<N> startRoles(
+            Path directory, Map<String, String> extra, Way wayToStorage, Starter<N> starter) throws IOException {
+        List<N> nodes = new ArrayList<>();
+        try {
+            Map<String, String> storage = withoutPostgres(directory.resolve("storage"), "s1");
+            storage.putAll(extra);
+            nodes.addFirst(starter.start("storage", storage));
+
+            Map<String, String> ingest = withoutPostgres(directory.resolve("ingest"), "n1");
+            ingest.putAll(extra);
+            ingest.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + wayToStorage.to(nodes.getFirst().port("flight")));
+            ingest.computeIfAbsent("metastore.postgres.connection_string", _ -> SharedPostgres.newDatabase());
+            nodes.addFirst(starter.start("ingest", ingest));
+
+            Map<String, String> gateway = withoutPostgres(directory.resolve("gateway"), "g1");
+            gateway.putAll(extra);
+            gateway.put("gateway.ingest_nodes", "[" + nodes.getFirst().door("bulk") + "]");
+            nodes.addFirst(starter.start("gateway", gateway));
+            return nodes;
+        } catch (IOException | RuntimeException e) {
+            nodes.forEach(RunningNode::close);
+            throw e;
+        }
+    }
+
+    /// Starts a node and returns when it is ready.
+    @FunctionalInterface
+    interface Starter<N extends RunningNode> {
+        N start(String role, Map<String, String> settings) throws IOException;
     }
 
     /// Maps a loopback port to another one, such as that of a proxy.

@@ -9,6 +9,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.demo.BrokerProcess;
+import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -52,7 +53,7 @@ class StartTest {
     @Test
     void aPortInUseIsNamed() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("ingestion.http.port", Integer.toString(taken.getLocalPort()));
 
             Ended run = run(settings);
@@ -85,7 +86,7 @@ class StartTest {
 
     @Test
     void aDataDirectoryInUseIsNamed() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         try (NodeProcess first = NodeProcess.start(directory, "standalone", settings)) {
             Ended second = run(settings);
 
@@ -97,14 +98,12 @@ class StartTest {
 
     @Test
     void aDataDirectoryOfAnotherNodeOrVersionIsNamedAndLeftAsItIs() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
-        try (NodeProcess first = NodeProcess.start(directory, "standalone", settings)) {
-            assertThat(first.terminate()).isZero();
-        }
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        NodeInJvm.start(directory, "standalone", settings).stop();
         Path segment = directory.resolve("data/wal/000001.wal");
 
         for (int start = 1; start <= 2; start++) {
-            Ended other = run(Shape.withoutPostgres(directory.resolve("data"), "n2"));
+            Ended other = run(Shape.common(directory.resolve("data"), "n2"));
 
             assertThat(other.code()).isEqualTo(BAD_USAGE);
             assertThat(other.errorLines().getLast())
@@ -130,9 +129,9 @@ class StartTest {
     @Test
     void aNodeThatDoesNotForceSaysSoAtItsStartInItsMetricsAndWhenItIsAsked() throws Exception {
         for (boolean sync : new boolean[] {false, true}) {
-            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data-" + sync), "n1");
+            Map<String, String> settings = Shape.common(directory.resolve("data-" + sync), "n1");
             settings.put("processing.wal.sync_on_write", Boolean.toString(sync));
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 assertThat(node.admin("/health/ready")).contains("\"sync_on_write\" : " + sync);
                 assertThat(node.admin("/metrics")).contains("openwit_wal_sync_on_write " + (sync ? "1.0" : "0.0"));
                 assertThat(node.errors().contains("processing.wal.sync_on_write=false")).isEqualTo(!sync);
@@ -143,8 +142,8 @@ class StartTest {
 
     @Test
     void probesOfGrpcLearnWithoutATokenThatTheNodeIsReady() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             ManagedChannel channel = NettyChannelBuilder.forTarget(node.door("grpc")).usePlaintext().build();
             try {
                 HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(channel);
@@ -159,7 +158,7 @@ class StartTest {
 
     @Test
     void anOpenDoorToTheWorldNeedsTokensOrAWrittenWord() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("ingestion.grpc.bind", "0.0.0.0");
 
         Ended run = run(settings);
@@ -170,7 +169,7 @@ class StartTest {
 
     @Test
     void aMalformedOrRefusedPostgresIsNamedWithoutItsPassword() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         for (String text : List.of(
                 "postgresql//user:hunter2@nowhere",
                 "jdbc:postgresql://user:hunter2@nowhere/meta",
@@ -181,24 +180,22 @@ class StartTest {
             assertThat(malformed.errors()).contains("metastore.postgres.connection_string").doesNotContain("hunter2");
         }
 
-        try (var postgres = new PostgresProcess(directory.resolve("postgres"))) {
-            String address = postgres.connectionString();
-            String password = address.replaceFirst(".*:([0-9a-f]+)@.*", "$1");
-            settings.put("metastore.postgres.connection_string", address.replaceAll("postgres$", "nosuchdatabase"));
-            Ended noDatabase = run(settings);
-            assertThat(noDatabase.code()).isEqualTo(BAD_USAGE);
-            assertThat(noDatabase.errors()).contains("nosuchdatabase").doesNotContain(password);
+        String address = SharedPostgres.newDatabase();
+        String password = address.replaceFirst(".*:([0-9a-f]+)@.*", "$1");
+        settings.put("metastore.postgres.connection_string", address.replaceFirst("[^/]+$", "nosuchdatabase"));
+        Ended noDatabase = run(settings);
+        assertThat(noDatabase.code()).isEqualTo(BAD_USAGE);
+        assertThat(noDatabase.errors()).contains("nosuchdatabase").doesNotContain(password);
 
-            settings.put("metastore.postgres.connection_string", address.replace(password, "hunter2"));
-            Ended refused = run(settings);
-            assertThat(refused.code()).isEqualTo(BAD_USAGE);
-            assertThat(refused.errors()).contains("password authentication failed").doesNotContain("hunter2");
-        }
+        settings.put("metastore.postgres.connection_string", address.replace(password, "hunter2"));
+        Ended refused = run(settings);
+        assertThat(refused.code()).isEqualTo(BAD_USAGE);
+        assertThat(refused.errors()).contains("password authentication failed").doesNotContain("hunter2");
     }
 
     @Test
     void aKafkaDoorThatCannotBeOpenedIsNamed() throws Exception {
-        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("ingestion.sources.kafka.enabled", "true");
         settings.put("ingestion.kafka.brokers", "127.0.0.1:1");
         settings.put("ingestion.kafka.topics", "[{pattern: \"app_{tenant}\"}]");
@@ -285,6 +282,6 @@ class StartTest {
     }
 
     private Ended openwit(String... arguments) throws Exception {
-        return Ended.process(directory, arguments);
+        return Ended.openwit(directory, arguments);
     }
 }

@@ -43,7 +43,7 @@ class StockFlightServerTest {
         BufferAllocator allocator = new RootAllocator();
         try (Receiver receiver = new Receiver(allocator, true)) {
             Map<String, String> settings = receiver.settings(directory);
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 for (int i = 0; i < REQUESTS; i++) {
                     for (String signal : List.of("logs", "traces", "metrics")) {
                         byte[] body = switch (signal) {

@@ -41,7 +41,7 @@ class TlsTest {
 
     private static Authority authority;
     private static Signed acme;
-    private static NodeProcess node;
+    private static NodeInJvm node;
 
     @BeforeAll
     static void start() throws Exception {
@@ -58,7 +58,7 @@ class TlsTest {
         settings.put(
                 "observability.prometheus.token_file",
                 Files.writeString(directory.resolve("scraper.token"), "scraper-token\n").toString());
-        node = NodeProcess.start(directory, "standalone", settings);
+        node = NodeInJvm.start(directory, "standalone", settings);
     }
 
     private static String token(String tenant) {
@@ -206,10 +206,8 @@ class TlsTest {
     private static String query(String url, String... options) throws Exception {
         List<String> arguments = new ArrayList<>(List.of("query", "--url", url, "select count(*) as n from logs"));
         arguments.addAll(List.of(options));
-        Path errors = Files.createTempFile(directory, "query", ".log");
-        Process process = NodeProcess.launch(arguments, errors);
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        return process.waitFor() + " " + output + Files.readString(errors);
+        Ended query = Ended.openwit(directory, arguments.toArray(String[]::new));
+        return query.code() + " " + query.out() + query.errors();
     }
 
     private static TlsFiles onlyTheCa() {
@@ -224,18 +222,17 @@ class TlsTest {
         });
     }
 
-    /// Each role in its own process, with certificates of a private CA and no tokens.
+    /// A node for each role, with certificates of a private CA and no tokens.
     @Test
     void nodesTrustEachOtherByTheirCertificates(@TempDir Path own) throws Exception {
         Signed gateway = authority.sign("gateway");
         Signed ingest = authority.sign("ingest");
         Signed storage = authority.sign("storage");
-        PostgresProcess postgres = new PostgresProcess(own.resolve("postgres"));
-        List<NodeProcess> nodes = new ArrayList<>();
+        List<RunningNode> nodes = new ArrayList<>();
         try {
             Map<String, String> ofStorage = Shape.common(own.resolve("storage"), "s1");
             ofStorage.putAll(encrypted("storage_node", storage));
-            nodes.add(NodeProcess.start(own, "storage", ofStorage));
+            nodes.add(NodeInJvm.start(own, "storage", ofStorage));
 
             Map<String, String> ofIngest = Shape.common(own.resolve("ingest"), "n1");
             ofIngest.putAll(encrypted("ingest_node", ingest));
@@ -243,8 +240,7 @@ class TlsTest {
             ofIngest.put("handoff.flight.ca_path", authority.file().toString());
             ofIngest.put("handoff.flight.cert_path", ingest.certificate().toString());
             ofIngest.put("handoff.flight.key_path", ingest.key().toString());
-            ofIngest.put("metastore.postgres.connection_string", postgres.connectionString());
-            nodes.add(NodeProcess.start(own, "ingest", ofIngest));
+            nodes.add(NodeInJvm.start(own, "ingest", ofIngest));
 
             Map<String, String> ofGateway = Shape.common(own.resolve("gateway"), "g1");
             ofGateway.put("gateway.ingest_nodes", "[" + nodes.getLast().door("bulk") + "]");
@@ -257,14 +253,13 @@ class TlsTest {
 
             ofGateway.put("gateway.tls.cert_path", gateway.certificate().toString());
             ofGateway.put("gateway.tls.key_path", gateway.key().toString());
-            nodes.add(NodeProcess.start(own, "gateway", ofGateway));
+            nodes.add(NodeInJvm.start(own, "gateway", ofGateway));
 
             assertThat(Otlp.post(nodes.getLast(), "logs", Otlp.logs("shop", 0, 20)).statusCode()).isEqualTo(200);
             await().atMost(LIMIT).ignoreExceptions().until(
                     () -> Sql.of(nodes.getFirst()).number("select count(*) from logs") == 20);
         } finally {
-            nodes.forEach(NodeProcess::close);
-            postgres.close();
+            nodes.reversed().forEach(RunningNode::close);
         }
     }
 }

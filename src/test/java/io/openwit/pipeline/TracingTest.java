@@ -18,11 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 class TracingTest {
     @Test
     void spansOfEveryStageArriveWhereTheyAreSentTo(@TempDir Path directory) throws Exception {
-        try (NodeProcess observer = NodeProcess.start(
+        try (NodeInJvm observer = NodeInJvm.start(
                 directory, "standalone", Shape.common(directory.resolve("observer"), "o1"))) {
             Map<String, String> settings = Shape.common(directory.resolve("observed"), "n1");
             settings.put("observability.tracing.endpoint", observer.url("http", "").toString());
-            try (NodeProcess observed = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm observed = NodeInJvm.start(directory, "standalone", settings)) {
                 assertThat(Otlp.post(observed, "logs", Otlp.logs("shop", 0, 10)).statusCode()).isEqualTo(200);
 
                 Set<String> stages = Set.of("authenticate", "decode", "batch", "append", "plan", "transfer", "store");

@@ -41,7 +41,7 @@ class WithdrawnAuthorityTest {
             settings.put(section + ".tls.client_ca_path", authorities.toString());
         }
         List<Client> clients = new ArrayList<>();
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             for (String door : DOORS) {
                 for (String protocol : List.of("TLSv1.3", "TLSv1.2")) {
                     ClientTls tls = ClientTls.of(withdrawn.trusting(kept));
@@ -70,7 +70,7 @@ class WithdrawnAuthorityTest {
         }
     }
 
-    private static DoorClient connect(NodeProcess node, ClientTls tls, String door, String protocol)
+    private static DoorClient connect(NodeInJvm node, ClientTls tls, String door, String protocol)
             throws IOException {
         return new DoorClient(tls, node.port(door), protocol, door.equals("admin") ? "http/1.1" : "h2");
     }
