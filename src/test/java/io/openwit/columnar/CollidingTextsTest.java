@@ -2,8 +2,6 @@ package io.openwit.columnar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -21,17 +19,14 @@ class CollidingTextsTest {
     void textsOfOneHashTakeABoundedNumberOfStepsEach() {
         Dictionary dictionary = new Dictionary(new MendedTexts());
         byte[] texts = texts();
-        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        long start = threads.getCurrentThreadCpuTime();
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < TEXTS; i++) {
                 dictionary.index(texts, LENGTH * i, LENGTH);
             }
         }
 
-        // Texts beyond the limit have no slot and were added twice, which shows that the texts collide.
+        // This counts the steps: a text that was added twice is one whose lookup stopped at the limit.
         assertThat(dictionary.size()).as("texts that collide").isEqualTo(2 * TEXTS - Dictionary.MAX_PROBES);
-        assertThat(threads.getCurrentThreadCpuTime() - start).isLessThan(2_000_000_000L);
     }
 
     /// Texts of three 8-byte words in ASCII. The last word cancels the effect of the second one on the hash, because

@@ -23,7 +23,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSessionContext;
@@ -49,6 +51,7 @@ class CertificatesTest {
 
     /// What the door knows of each client.
     private final BlockingQueue<SSLSession> clients = new ArrayBlockingQueue<>(10);
+    private final BlockingQueue<IOException> failures = new LinkedBlockingQueue<>();
 
     @BeforeEach
     void found() throws Exception {
@@ -90,6 +93,8 @@ class CertificatesTest {
         open(certificates.server(authority.sign("door").trusting(authority), ClientCertificates.DEMANDED));
         ClientTls stranger = ClientTls.of(next.sign("acme").trusting(authority));
         assertThatThrownBy(() -> shown(stranger)).isInstanceOf(IOException.class);
+        assertThat(failures.poll(60, TimeUnit.SECONDS)).as("the server's failure").isInstanceOf(SSLHandshakeException.class);
+        assertThat(clients).isEmpty();
 
         Files.writeString(authority.file(), Files.readString(authority.file()) + Files.readString(next.file()));
         pass();
@@ -237,8 +242,7 @@ class CertificatesTest {
             clients.add(client.getSession());
             client.getInputStream().transferTo(client.getOutputStream());
         } catch (IOException e) {
-            // The client sees the failure, too.
-            assertThat(e).isNotNull();
+            failures.add(e);
         }
     }
 

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
@@ -22,6 +24,12 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.Normalisation;
+import io.openwit.otlp.Normalisation.KeyCase;
+import io.openwit.otlp.RowRules;
+import io.openwit.otlp.RowSchema;
+import io.openwit.otlp.RowSchema.Declared;
+import io.openwit.otlp.RowSchema.Type;
 import io.openwit.source.DoorFixture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,15 +37,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.Socket;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.Normalisation;
-import io.openwit.otlp.Normalisation.KeyCase;
-import io.openwit.otlp.RowRules;
-import io.openwit.otlp.RowSchema;
-import io.openwit.otlp.RowSchema.Declared;
-import io.openwit.otlp.RowSchema.Type;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpClient.Version;
@@ -45,6 +44,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -53,6 +54,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
@@ -597,8 +600,9 @@ class OtlpHttpServerTest {
             socket.getOutputStream().write(head(TOKEN, "Content-Length: " + body.length + "\r\n"));
             socket.getOutputStream().write(body);
             await().until(() -> !behind.batches.isEmpty());
-            socket.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8));
-            await().pollDelay(Duration.ofMillis(300)).until(() -> true);
+            byte[] next = "GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8);
+            socket.getOutputStream().write(next);
+            awaitFirstByteRead(socket, next.length);
             written.countDown();
 
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
@@ -784,8 +788,7 @@ class OtlpHttpServerTest {
             await().until(() -> !behind.batches.isEmpty());
             socket.getOutputStream().write(head);
             socket.getOutputStream().write(body);
-            // The node starts to watch the connection only after some time.
-            Thread.sleep(100);
+            awaitFirstByteRead(socket, head.length + body.length);
             release.countDown();
 
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
@@ -1003,6 +1006,24 @@ class OtlpHttpServerTest {
     private static com.google.rpc.Status status(HttpResponse<byte[]> answer) throws IOException {
         assertThat(answer.headers().firstValue("content-type")).hasValue(PROTOBUF);
         return com.google.rpc.Status.parseFrom(answer.body());
+    }
+
+    /// Waits until the server watches the connection, which makes it read one byte of the next request.
+    private static void awaitFirstByteRead(Socket client, int sent) {
+        await().until(() -> unreadByServer(client), unread -> unread == sent - 1);
+    }
+
+    /// The length of the receive queue at the server's end of a connection. Source: proc_net(5).
+    private static int unreadByServer(Socket client) throws IOException {
+        Pattern serverEnd = Pattern.compile(
+                ":%04X \\w+:%04X 01 \\w+:(\\w+)".formatted(client.getPort(), client.getLocalPort()));
+        for (Path table : List.of(Path.of("/proc/net/tcp6"), Path.of("/proc/net/tcp"))) {
+            Matcher line = serverEnd.matcher(Files.exists(table) ? Files.readString(table) : "");
+            if (line.find()) {
+                return Integer.parseInt(line.group(1), 16);
+            }
+        }
+        return -1; // The kernel may skip a line while other connections come and go.
     }
 
     private Socket connect() throws IOException {
