@@ -24,15 +24,14 @@
     <!-- The JVM flags of every process. io.openwit.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
-    <!-- How many inputs each fuzz target and each property of jqwik gets in a build. -->
+    <!-- How many inputs each fuzz target gets in `nightly`, and each property of jqwik in a build. -->
     <fuzz.runs>2000</fuzz.runs>
-    <property.tries>3400</property.tries>
+    <property.tries>300</property.tries>
 
-    <!-- Runs of the log's simulation in a build, each drawn from its own seed, and how long they may take. -->
-    <simulation.seeds>400</simulation.seeds>
-    <simulation.seconds>600</simulation.seconds>
+    <!-- Runs of the log's simulation in a build, each drawn from its own seed. -->
+    <simulation.seeds>60</simulation.seeds>
     <!-- Places of each file of a log that are damaged, beside those at its edges; all where it has no more bytes. -->
-    <simulation.samples>250</simulation.samples>
+    <simulation.samples>40</simulation.samples>
     <!-- How many times the kills, cuts and failures of the tests of a real disk a build has. -->
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
@@ -251,7 +250,6 @@
             <openwit.fuzz.runs>${fuzz.runs}</openwit.fuzz.runs>
             <jqwik.tries.default>${property.tries}</jqwik.tries.default>
             <simulation.seeds>${simulation.seeds}</simulation.seeds>
-            <simulation.seconds>${simulation.seconds}</simulation.seconds>
             <simulation.samples>${simulation.samples}</simulation.samples>
             <openwit.faults.scale>${faults.scale}</openwit.faults.scale>
             <openwit.soak.seconds>${soak.seconds}</openwit.soak.seconds>
@@ -546,6 +544,9 @@
       <id>nightly</id>
       <properties>
         <openwit.nightly>true</openwit.nightly>
+        <property.tries>3400</property.tries>
+        <simulation.seeds>400</simulation.seeds>
+        <simulation.samples>250</simulation.samples>
         <tests.excluded>none</tests.excluded>
       </properties>
     </profile>
@@ -558,7 +559,6 @@
         <fuzz.runs>500000</fuzz.runs>
         <property.tries>20000</property.tries>
         <simulation.seeds>2000000</simulation.seeds>
-        <simulation.seconds>36000</simulation.seconds>
         <simulation.samples>10000000</simulation.samples>
         <faults.scale>20</faults.scale>
         <soak.seconds>1800</soak.seconds>

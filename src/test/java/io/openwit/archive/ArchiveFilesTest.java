@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.FileDisk;
 import io.openwit.flight.BatchMetadata;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.FakeStorage.Received;
 import io.openwit.handoff.FlightEndpoint;
@@ -47,7 +48,7 @@ class ArchiveFilesTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId BETA = new TenantId("beta");
     private static final long FIRST_DAY = Instant.parse("2026-11-24T23:59:00Z").getEpochSecond() * 1_000_000_000L;
-    private static final int FLIPS = 400;
+    private static final int FLIPS = Effort.of(60, 400);
 
     @TempDir
     Path data;

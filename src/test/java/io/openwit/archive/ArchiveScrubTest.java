@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.columnar.Schemas;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FollowedLog;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
@@ -36,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ArchiveScrubTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final long FIRST_DAY = Instant.parse("2026-11-24T23:59:00Z").getEpochSecond() * 1_000_000_000L;
-    private static final int FLIPS = 150;
+    private static final int FLIPS = Effort.of(15, 150);
 
     @TempDir
     Path data;

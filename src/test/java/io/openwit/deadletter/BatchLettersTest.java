@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.model.BatchId;
 import io.openwit.model.Origin;
 import io.openwit.model.Signal;
@@ -146,7 +147,7 @@ class BatchLettersTest {
         for (String suffix : List.of(".arrows", ".txt")) {
             Path file = root.resolve("deadletter/n1-5e0f93aa-3-1" + suffix);
             byte[] intact = Files.readAllBytes(file);
-            for (int bit = 0; bit < intact.length * 8; bit++) {
+            for (int bit : Effort.sampleBelow(intact.length * 8, 150)) {
                 BatchLetters running = open();
                 byte[] flipped = intact.clone();
                 flipped[bit / 8] ^= (byte) (1 << bit % 8);

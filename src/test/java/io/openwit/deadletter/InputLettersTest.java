@@ -8,6 +8,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.deadletter.InputLetter.Payload;
 import io.openwit.deadletter.InputLetters.Kept;
 import io.openwit.deadletter.InputLetters.Kind;
+import io.openwit.guards.Effort;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
@@ -177,7 +178,7 @@ class InputLettersTest {
         Path file = root.resolve("deadletter/records-000001.jsonl");
         byte[] intact = Files.readAllBytes(file);
 
-        for (int bit = 0; bit < intact.length * 8; bit++) {
+        for (int bit : Effort.sampleBelow(intact.length * 8, 400)) {
             byte[] flipped = intact.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             Files.write(file, flipped);

@@ -3,16 +3,18 @@ package io.openwit.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.columnar.SealedRowsTarget;
+import io.openwit.guards.Effort;
+import io.openwit.otlp.ProtobufTarget;
 import io.openwit.otlp.json.JsonTarget;
 import io.openwit.otlp.json.NdjsonTarget;
-import io.openwit.otlp.ProtobufTarget;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A coverage-guided fuzzer searches for harmful input. Every build tries some thousand inputs, `-Pdeep` more.
+/// A coverage-guided fuzzer searches for harmful input. A build replays the kept inputs, and `-Pnightly` searches.
 ///
 /// Findings are in `target/fuzz`. Add each harmful input to those in `src/test/resources/fuzz`.
 class FuzzTest {
@@ -57,6 +59,7 @@ class FuzzTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag(Effort.NIGHTLY)
     void noInputThatAFuzzerFindsDoesHarm(Target target) throws Exception {
         Path directory = Path.of("target", "fuzz", target.name()).toAbsolutePath();
         FuzzRun.clear(directory);

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /// How much a test repeats itself. `mvn verify` runs a sample, and the profiles `nightly` and `deep` run everything.
 public final class Effort {
@@ -33,5 +34,10 @@ public final class Effort {
         }
         Collections.shuffle(places, new Random(SEED));
         return places.stream().limit(inBuild).sorted().map(cases::get).toList();
+    }
+
+    /// Draws `inBuild` of the numbers from 0 to `count` - 1, as [#sample] does.
+    public static List<Integer> sampleBelow(long count, int inBuild) {
+        return sample(IntStream.range(0, Math.toIntExact(count)).boxed().toList(), inBuild);
     }
 }

@@ -9,6 +9,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage.Received;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.handoff.HandoffConfig.Compression;
@@ -546,8 +547,11 @@ class HandoffTest {
 
     /// Also when the dead letters are full, and the refused batches stay in the WAL.
     @ParameterizedTest
-    @ValueSource(ints = {100, 1_000})
-    void manyRefusedBatchesOfOneTenantDoNotHoldUpTheOthers(int lettersWithRoom) throws Exception {
+    @ValueSource(booleans = {true, false})
+    void manyRefusedBatchesOfOneTenantDoNotHoldUpTheOthers(boolean lettersFill) throws Exception {
+        // More batches than the handoff looks at in one step.
+        int batches = Effort.of(300, 1_000);
+        int lettersWithRoom = lettersFill ? 100 : batches;
         letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16, telemetry);
         Set<String> bad = ConcurrentHashMap.newKeySet();
         Set<String> good = ConcurrentHashMap.newKeySet();
@@ -558,14 +562,14 @@ class HandoffTest {
             answers.answer(id);
             good.add(id);
         });
-        for (int i = 0; i < 1_000; i++) {
+        for (int i = 0; i < batches; i++) {
             bad.add(append(TestBatches.logs(new TenantId("careless"), "bad row " + i)).toString());
             append(TestBatches.logs(ACME, "row " + i));
         }
 
         start(config());
 
-        await().atMost(60, SECONDS).until(() -> good.size() == 1_000);
+        await().atMost(60, SECONDS).until(() -> good.size() == batches);
         await().atMost(60, SECONDS).until(() -> letters.all().size() == lettersWithRoom);
     }
 

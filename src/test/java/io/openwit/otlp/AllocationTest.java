@@ -6,11 +6,16 @@ import com.sun.management.ThreadMXBean;
 import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Sealer;
+import io.openwit.guards.Effort;
 import io.openwit.load.OtlpGenerator;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,34 +23,64 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AllocationTest {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int REQUESTS = 8;
-    private static final int BATCHES = 125;
+    private static final int MILLION_ROWS_BATCHES = 125;
     private static final int WARM_UP_BATCHES = 25;
 
     private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
     private final ReadResult result = new ReadResult();
     private final Sealer sealer = new Sealer();
 
-    @ParameterizedTest
-    @EnumSource
-    void aMillionRowsAreReadIntoWarmColumnsWithoutAllocation(Signal signal) throws Exception {
-        assertThat(bytesPerRow(signal, false)).isLessThanOrEqualTo(1.0);
+    /// The reader relies on the escape analysis of C2, and the JVM of a build's tests has only C1. With `-Xbatch` a
+    /// method is compiled after a number of calls, however busy the machine is.
+    @Test
+    void aMillionRowsAreReadIntoWarmColumnsWithoutAllocation(@TempDir Path directory) throws Exception {
+        Path log = directory.resolve("output");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xbatch",
+                        "-XX:+UseSerialGC",
+                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                        "--sun-misc-unsafe-memory-access=allow",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        AllocationTest.class.getName())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            int exitCode = process.waitFor();
+            System.out.print(Files.readString(log));
+            assertThat(exitCode).as(Files.readString(log)).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    /// Runs in the JVM with C2.
+    public static void main(String[] arguments) throws MalformedRequestException {
+        for (Signal signal : Signal.values()) {
+            double bytes = new AllocationTest().bytesPerRow(signal, MILLION_ROWS_BATCHES, false);
+            System.out.printf("%s: %.2f bytes allocated a row%n", signal.label(), bytes);
+            assertThat(bytes).as(signal.label()).isLessThanOrEqualTo(1.0);
+        }
     }
 
     /// The sealed bytes are handed over with the batch and are not counted.
     @ParameterizedTest
     @EnumSource
     void sealingThemAllocatesLittleBesideTheBatch(Signal signal) throws Exception {
-        assertThat(bytesPerRow(signal, true)).isLessThanOrEqualTo(20.0);
+        assertThat(bytesPerRow(signal, Effort.of(10, MILLION_ROWS_BATCHES), true)).isLessThanOrEqualTo(20.0);
     }
 
-    private double bytesPerRow(Signal signal, boolean seal) throws MalformedRequestException {
+    private double bytesPerRow(Signal signal, int batches, boolean seal) throws MalformedRequestException {
         byte[][] requests = requests(signal);
         Columns columns = Columns.of(signal);
         PartTarget target = new OneBatch(columns);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long allocated = 0;
         long sealed = 0;
-        for (int batch = -WARM_UP_BATCHES; batch < BATCHES; batch++) {
+        for (int batch = -WARM_UP_BATCHES; batch < batches; batch++) {
             long before = threads.getCurrentThreadAllocatedBytes();
             columns.reset(TenantId.DEFAULT);
             for (byte[] request : requests) {
@@ -63,8 +98,8 @@ class AllocationTest {
                 sealed += bytes;
             }
         }
-        assertThat(result.rows()).isEqualTo((long) (BATCHES + WARM_UP_BATCHES) * REQUESTS * ROWS_PER_REQUEST);
-        return (double) (allocated - sealed) / BATCHES / REQUESTS / ROWS_PER_REQUEST;
+        assertThat(result.rows()).isEqualTo((long) (batches + WARM_UP_BATCHES) * REQUESTS * ROWS_PER_REQUEST);
+        return (double) (allocated - sealed) / batches / REQUESTS / ROWS_PER_REQUEST;
     }
 
     private static byte[][] requests(Signal signal) {

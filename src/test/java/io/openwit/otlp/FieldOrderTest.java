@@ -23,6 +23,7 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
 import io.openwit.columnar.Bytes;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import java.util.Arrays;
 import java.util.Collections;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Valid protobuf in orders that no encoder writes. The oracle is what protobuf-java reads from the same bytes.
 class FieldOrderTest {
-    private static final int SEEDS = 15;
+    private static final int SEEDS = Effort.of(2, 15);
 
     /// Several times what [LastRows] searches.
     private static final int LONG_SCOPE_BYTES = 24 << 10;

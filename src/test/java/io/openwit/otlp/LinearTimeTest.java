@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.json.JsonTranscoder;
@@ -32,6 +33,7 @@ class LinearTimeTest {
     private static final int TIMES = 16;
     private static final double BOUND = 64;
     private static final int ATTEMPTS = 10;
+    private static final int WARM_UPS = 2;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /// Below this time, clock and garbage collector have more influence than the input.
@@ -49,7 +51,11 @@ class LinearTimeTest {
         Work large = workOf.apply(TIMES * SMALL);
         long forSmall = Long.MAX_VALUE;
         long forLarge = Long.MAX_VALUE;
-        for (int i = 0; i < ATTEMPTS && !(i > 1 && linear(forSmall, forLarge)); i++) {
+        // A cold run of the small input would be slow, and so would hide a quadratic time.
+        for (int i = 0; i < WARM_UPS; i++) {
+            small.run();
+        }
+        for (int i = 0; i < ATTEMPTS && !(i > 0 && linear(forSmall, forLarge)); i++) {
             forSmall = Math.min(forSmall, nanos(small));
             forLarge = Math.min(forLarge, nanos(large));
         }
@@ -269,7 +275,7 @@ class LinearTimeTest {
     void manyLinesThatAreCutOff() throws Exception {
         for (String line : List.of(
                 "{\"a\":[{},\n", "{\"a\":\n", "{\"a\":[\n{}]\n", "{\"resourceLogs\":[{},\n", "[{\"a\":[1,\n")) {
-            assertLinear(count -> readingLines(line.repeat(count)));
+            assertLinear(count -> readingLines(line.repeat(count / Effort.of(4, 1))));
         }
         assertLinear(count -> readingLines("{\"a\":[\n".repeat(60) + "{\"b\":[\n{}]},\n".repeat(count)));
     }

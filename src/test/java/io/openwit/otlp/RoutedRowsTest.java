@@ -6,6 +6,7 @@ import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.columnar.Sealer;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A request's rows are read in blocks that go on over resources, and each has to find its batch all the same.
 class RoutedRowsTest {
     private static final int ROUTES = 3;
+    private static final int SEEDS = Effort.of(50, 500);
 
     @ParameterizedTest
     @EnumSource
@@ -29,7 +31,7 @@ class RoutedRowsTest {
         Routes one = new Routes(signal, 1);
         Routes three = new Routes(signal, ROUTES);
         int sharing = 0;
-        for (int seed = 0; seed < 500; seed++) {
+        for (int seed = 0; seed < SEEDS; seed++) {
             byte[] request = request(signal, seed);
 
             List<String> together = one.read(request);
@@ -38,7 +40,7 @@ class RoutedRowsTest {
             assertThat(apart).as("seed %s", seed).isEqualTo(together);
             sharing += three.used() > 1 ? 1 : 0;
         }
-        assertThat(sharing).as("requests with rows for several batches").isGreaterThan(100);
+        assertThat(sharing).as("requests with rows for several batches").isGreaterThan(SEEDS / 5);
     }
 
     /// Several requests behind one another are one with the resources of all.

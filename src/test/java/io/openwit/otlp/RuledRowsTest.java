@@ -12,6 +12,7 @@ import io.opentelemetry.proto.metrics.v1.Gauge;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.Normalisation.KeyCase;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares the decoder with a slow and simple oracle, for random rules and random rows.
 class RuledRowsTest {
-    private static final int RULES = 60;
+    private static final int RULES = Effort.of(10, 60);
     private static final int REQUESTS = 4;
     private static final List<Integer> ROWS_PER_SCOPE = List.of(1, 2, 23);
     private static final List<String> KEYS =

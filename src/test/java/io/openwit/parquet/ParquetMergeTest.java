@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.bench.BenchBatches;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import java.io.ByteArrayInputStream;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// A merged file has the rows of its sources, in their order.
 class ParquetMergeTest {
@@ -89,8 +91,12 @@ class ParquetMergeTest {
         }
     }
 
+    private static List<Signal> someSignals() {
+        return Effort.sample(List.of(Signal.values()), 1);
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("someSignals")
     void largeRowGroupsAreCopied(Signal signal) throws Exception {
         Batch large = BenchBatches.ofRequests(signal, 4, LARGE / 4);
         List<Batch> small = List.of(drawn(signal, 1, 20));

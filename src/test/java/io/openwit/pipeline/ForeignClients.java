@@ -30,7 +30,7 @@ public final class ForeignClients {
         Path requirements = LISTS.resolve("python/requirements.txt");
         Path environment = installed("python", List.of(requirements), List.of(
                 List.of("python3", "-m", "venv", "."),
-                List.of("bin/python", "-m", "pip", "install", "--quiet", "--requirement", requirements.toString())));
+                List.of("bin/python", "-m", "pip", "install", "--quiet", "--no-compile", "--requirement", requirements.toString())));
         return environment.resolve("bin/python");
     }
 

@@ -9,6 +9,7 @@ import io.openwit.archive.ArchiveDamage;
 import io.openwit.archive.ArchiveReader;
 import io.openwit.archive.ArchiveSelection;
 import io.openwit.archive.ArchiveVerifier;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestBatches;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
@@ -36,6 +37,10 @@ class ArchivePowerCutTest {
     private static final Path ARCHIVE = Setup.DATA.resolve("archive");
     private static final int BATCHES = 24;
     private static final int DRAWN_IMAGES = 4;
+
+    /// A build cuts the power after every so many operations. The seed selects the first one.
+    private static final int STRIDE = Effort.of(7, 1);
+
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     /// Time from the start of the simulated clocks into the next day.
@@ -44,6 +49,7 @@ class ArchivePowerCutTest {
     private final SimulatedDisk disk = new SimulatedDisk(1);
     private final SimulatedClocks clocks = new SimulatedClocks();
     private final Random random = new Random(2);
+    private int crashPoints;
     private int images;
 
     @Test
@@ -57,7 +63,7 @@ class ArchivePowerCutTest {
         });
         System.out.printf("power cuts of an archive: %d images%n", images);
 
-        assertThat(images).isGreaterThan(500);
+        assertThat(images).isGreaterThan(500 / STRIDE);
     }
 
     private void run() throws IOException {
@@ -87,6 +93,9 @@ class ArchivePowerCutTest {
     }
 
     private void cutPower() {
+        if ((Effort.SEED + crashPoints++) % STRIDE != 0) {
+            return;
+        }
         audit(_ -> true);
         audit(_ -> false);
         for (int i = 0; i < DRAWN_IMAGES; i++) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// T7: the wall clock jumps or stands still. The order of the WAL and the dedup windows do not change.
+/// The wall clock jumps or stands still. The order of the WAL and the dedup windows do not change.
 class ClocksTest {
     private static final long SECOND_NANOS = 1_000_000_000L;
 

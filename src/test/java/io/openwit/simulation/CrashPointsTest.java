@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
-/// T2 and T4: cuts the power after each operation that changes the disk, with every subset of the unforced items.
+/// Cuts the power after each operation that changes the disk, with every subset of the unforced items.
 class CrashPointsTest {
     /// Up to this many items, all subsets are tested. With more items, the same number of random subsets is tested.
     private static final int EVERY_SUBSET_OF = Integer.getInteger("simulation.subsets", 12);

@@ -2,13 +2,15 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/// T5: damages a WAL of several segments in one place at a time.
+/// Damages a WAL of several segments in one place at a time.
 class DamageTest {
     /// Number of random positions per file for flipped bits and cuts, in addition to the edges of groups.
     private static final int SAMPLES = Integer.getInteger("simulation.samples", 250);
@@ -56,7 +58,7 @@ class DamageTest {
                     }
                 }
                 addPlaces(places, size, SAMPLES);
-                for (long place : places.tailSet(0L).headSet((long) size)) {
+                for (long place : Effort.sample(List.copyOf(places.subSet(0L, (long) size)), 150)) {
                     log.flip(file, place, 1 << random.nextInt(8));
                     flips++;
                 }

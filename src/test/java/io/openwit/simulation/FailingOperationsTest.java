@@ -2,12 +2,14 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Failure;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// T3: operation N of a script fails, once or permanently, for every N.
+/// Operation N of a script fails, once or permanently, for every N. A build draws some N.
 class FailingOperationsTest {
     private static long operations() {
         World world = new World(Script.SEED, Mutation.NONE, 6);
@@ -39,21 +41,21 @@ class FailingOperationsTest {
     @ParameterizedTest
     @EnumSource(Failure.class)
     void aDiskThatFailsOnceLosesNothingThatWasAcknowledged(Failure failure) {
-        long operations = operations();
-        for (long n = 0; n < operations; n++) {
+        List<Integer> operations = Effort.sampleBelow(operations(), 30);
+        for (int n : operations) {
             assertThat(live(n, failure, false).violations()).as("%s at operation %d, once", failure, n).isEmpty();
         }
-        System.out.printf("failing operations: %d times %s, once%n", operations, failure);
+        System.out.printf("failing operations: %d times %s, once%n", operations.size(), failure);
     }
 
     @ParameterizedTest
     @EnumSource(Failure.class)
     void aDiskThatFailsForEverLosesNothingThatWasAcknowledged(Failure failure) {
-        long operations = operations();
-        for (long n = 0; n < operations; n++) {
+        List<Integer> operations = Effort.sampleBelow(operations(), 30);
+        for (int n : operations) {
             assertThat(live(n, failure, true).violations()).as("%s from operation %d on", failure, n).isEmpty();
         }
-        System.out.printf("failing operations: %d times %s, for ever%n", operations, failure);
+        System.out.printf("failing operations: %d times %s, for ever%n", operations.size(), failure);
     }
 
     @Test

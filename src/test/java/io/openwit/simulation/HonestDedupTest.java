@@ -2,13 +2,15 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// T8: a duplicate arrives together with its original, or while writing the original fails.
+/// A duplicate arrives together with its original, or while writing the original fails.
 class HonestDedupTest {
     private static final long WITH_ORIGINAL = -1;
 
@@ -80,8 +82,8 @@ class HonestDedupTest {
     @EnumSource(Failure.class)
     void aDuplicateIsAcknowledgedOnlyIfItsOriginalIsDurableWhateverFails(Failure failure) {
         Simulation.quietly(() -> {
-            long operations = new Race().operations();
-            for (long failing = 0; failing < operations; failing++) {
+            List<Integer> operations = Effort.sampleBelow(new Race().operations(), 12);
+            for (long failing : operations) {
                 for (long arrival : new long[] {WITH_ORIGINAL, failing, failing + 1}) {
                     for (boolean forEver : new boolean[] {false, true}) {
                         Race race = new Race();
@@ -93,7 +95,7 @@ class HonestDedupTest {
                     }
                 }
             }
-            System.out.printf("honest dedup: %d interleavings with %s%n", 2 * 3 * operations, failure);
+            System.out.printf("honest dedup: %d interleavings with %s%n", 2 * 3 * operations.size(), failure);
         });
     }
 }

@@ -2,6 +2,7 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.simulation.LyingDisk.Lie;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
@@ -21,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/// T10: runs the simulation on a WAL with a deliberate mistake. The simulation must detect each mistake; otherwise it
+/// Runs the simulation on a WAL with a deliberate mistake. The simulation must detect each mistake; otherwise it
 /// would not detect real ones either.
 ///
 /// A mistake is either in the disk, or in a class of the WAL that is patched while it is loaded.
@@ -29,23 +30,23 @@ class MutantsTest {
     /// A mistake counts as undetected after this many seeds.
     private static final int SEEDS = 400;
 
-    private static final long FIRST_SEED = 1;
+    private static final int SEEDS_WITHOUT_MISTAKE = Effort.of(5, 40);
 
     private interface Mutant {
-        List<String> search(int seeds) throws ReflectiveOperationException;
+        List<String> search(long firstSeed) throws ReflectiveOperationException;
     }
 
     private static Mutant onDisk(Lie lie) {
-        return seeds -> Simulation.search(FIRST_SEED, seeds, disk -> new LyingDisk(disk, lie));
+        return firstSeed -> Simulation.search(firstSeed, SEEDS, disk -> new LyingDisk(disk, lie));
     }
 
     /// @param where the class name below `io.openwit`
     private static Mutant inClass(String where, String method, CodeTransform change) {
-        return seeds -> {
+        return firstSeed -> {
             AtomicBoolean applied = new AtomicBoolean();
             ClassTransform transform = ClassTransform.transformingMethodBodies(
                     model -> named(model, method, applied), change);
-            List<String> found = search(new MutantLoader(MutantsTest.class.getClassLoader(), "io.openwit." + where, transform), seeds);
+            List<String> found = search(new MutantLoader(MutantsTest.class.getClassLoader(), "io.openwit." + where, transform), firstSeed, SEEDS);
             assertThat(applied).as("%s has a method %s", where, method).isTrue();
             return found;
         };
@@ -59,14 +60,14 @@ class MutantsTest {
 
     /// Runs the simulation in another class loader. Its classes have the same names but are different classes.
     @SuppressWarnings("unchecked")
-    private static List<String> search(ClassLoader loader, int seeds) throws ReflectiveOperationException {
+    private static List<String> search(ClassLoader loader, long firstSeed, int seeds) throws ReflectiveOperationException {
         Class<?> mutation = loader.loadClass(Mutation.class.getName());
         Field none = mutation.getDeclaredField("NONE");
         Method search = loader.loadClass(Simulation.class.getName())
                 .getDeclaredMethod("search", long.class, int.class, mutation);
         none.setAccessible(true);
         search.setAccessible(true);
-        return (List<String>) search.invoke(null, FIRST_SEED, seeds, none.get(null));
+        return (List<String>) search.invoke(null, firstSeed, seeds, none.get(null));
     }
 
     /// Replaces the whole body of a method.
@@ -87,8 +88,10 @@ class MutantsTest {
     private int killed;
     private int total;
 
-    private void mustBeSeen(String name, Mutant mutant) throws ReflectiveOperationException {
-        List<String> found = mutant.search(SEEDS);
+    /// @param knownSeed the seed that is known to detect the mistake. If the simulation changes, the search continues
+    ///     with the following seeds, and the output names the new one.
+    private void mustBeSeen(String name, long knownSeed, Mutant mutant) throws ReflectiveOperationException {
+        List<String> found = mutant.search(knownSeed);
         total++;
         killed += found.isEmpty() ? 0 : 1;
         System.out.printf("mutant %s: %s%n", name, found.isEmpty() ? "lives" : found.getFirst().lines().findFirst().orElse(""));
@@ -101,7 +104,7 @@ class MutantsTest {
         ClassDesc state = ClassDesc.of("io.openwit.handoff.Delivery$State");
         ClassDesc earlyAnswer = ClassDesc.of("io.openwit.ingest.EarlyAnswer");
 
-        mustBeSeen("early acknowledgement", inClass("ingest.WriteLoop", "write", (code, element) -> {
+        mustBeSeen("early acknowledgement", 1, inClass("ingest.WriteLoop", "write", (code, element) -> {
             if (element instanceof InvokeInstruction call && call.name().equalsString("force")) {
                 code.aload(0)
                         .getfield(writeLoop, "group", group)
@@ -109,26 +112,26 @@ class MutantsTest {
             }
             code.with(element);
         }));
-        mustBeSeen("early dedup", inClass("ingest.Judge", "withdraw", instead(CodeBuilder::return_)));
-        mustBeSeen("no force", onDisk(Lie.NO_FORCE));
-        mustBeSeen("retried force", onDisk(Lie.RETRIED_FORCE));
-        mustBeSeen("no directory sync", onDisk(Lie.NO_DIRECTORY_SYNC));
+        mustBeSeen("early dedup", 7, inClass("ingest.Judge", "withdraw", instead(CodeBuilder::return_)));
+        mustBeSeen("no force", 1, onDisk(Lie.NO_FORCE));
+        mustBeSeen("retried force", 23, onDisk(Lie.RETRIED_FORCE));
+        mustBeSeen("no directory sync", 1, onDisk(Lie.NO_DIRECTORY_SYNC));
         mustBeSeen(
-                "early delete",
+                "early delete", 1,
                 inClass("wal.Keeper", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
-        mustBeSeen("no CRC", inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
-        mustBeSeen("no copy of the last group", inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
-        mustBeSeen("early position", inClass("handoff.Lanes", "send", (code, element) -> {
+        mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
+        mustBeSeen("no copy of the last group", 51, inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
+        mustBeSeen("early position", 8, inClass("handoff.Lanes", "send", (code, element) -> {
             if (element instanceof FieldInstruction field && field.name().equalsString("IN_FLIGHT")) {
                 code.getstatic(state, "ANSWERED", state);
             } else {
                 code.with(element);
             }
         }));
-        mustBeSeen("duplicates sent", inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
-        mustBeSeen("no letter", inClass("handoff.Refusals", "keep", instead(code -> code.loadConstant("").areturn())));
+        mustBeSeen("duplicates sent", 4, inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
+        mustBeSeen("no letter", 4, inClass("handoff.Refusals", "keep", instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
-                search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), SEEDS / 10));
+                search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1, SEEDS_WITHOUT_MISTAKE));
         System.out.printf("mutants: %d of %d killed%n", killed, total);
 
         assertThat(killed).isEqualTo(total);

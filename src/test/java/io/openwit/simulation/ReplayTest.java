@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// T9: reads the same bytes twice, also with crashes in between.
+/// Reads the same bytes twice, also with crashes in between.
 class ReplayTest {
     private static final int SEEDS = 20;
 

@@ -2,6 +2,7 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import java.nio.file.Path;
@@ -141,7 +142,7 @@ class RestartTest {
 
     @Test
     void noBatchOvertakesAnotherOfItsGroupWhereThePowerTookAPartOfIt() {
-        for (int seed = 0; seed < 10 * DRAWS; seed++) {
+        for (int seed = 0; seed < Effort.of(2, 10) * DRAWS; seed++) {
             world = new World(seed, Mutation.NONE, 8);
             Simulation.quietly(() -> {
                 world.start();

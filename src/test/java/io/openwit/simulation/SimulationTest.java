@@ -11,15 +11,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// T6: random runs, each determined by its seed. `-Pdeep` runs more of them. `-Dsimulation.seed=N` repeats a single
+/// Random runs, each determined by its seed. `-Pnightly` runs more of them. `-Dsimulation.seed=N` repeats a single
 /// seed exactly.
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("simulation.seeds", 2_000);
-    private static final long SECONDS = Long.getLong("simulation.seconds", 120);
 
     /// Every build uses the same seeds, so that its result depends only on the changes. `-Dsimulation.first=N` selects
     /// others.
@@ -41,7 +39,7 @@ class SimulationTest {
         long began = System.nanoTime();
         // Each seed runs in a single thread, so its run is always the same.
         List<Callable<Boolean>> lanes = Collections.nCopies(Runtime.getRuntime().availableProcessors(), () -> {
-            search(first, seeds, began);
+            search(first, seeds);
             return true;
         });
         try (ExecutorService threads = Executors.newFixedThreadPool(lanes.size())) {
@@ -51,7 +49,7 @@ class SimulationTest {
                 "simulation: %d seeds from %d in %d s%n", done.get(), first, (System.nanoTime() - began) / 1_000_000_000L);
 
         assertThat(violations).as("replay with -Dsimulation.seed=N").isEmpty();
-        assertThat(done.get()).as("seeds within %d s", SECONDS).isGreaterThanOrEqualTo(Math.min(seeds, 2_000));
+        assertThat(done.get()).as("seeds that have run").isEqualTo(seeds);
     }
 
     private static void join(ExecutorService threads, List<Callable<Boolean>> lanes) {
@@ -64,8 +62,8 @@ class SimulationTest {
         }
     }
 
-    private void search(long first, int seeds, long began) {
-        while (violations.isEmpty() && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(SECONDS)) {
+    private void search(long first, int seeds) {
+        while (violations.isEmpty()) {
             int next = begun.getAndIncrement();
             if (next >= seeds) {
                 return;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.columnar.BatchOpener;
 import io.openwit.columnar.GivenRows;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.otlp.DrawnOtlp;
@@ -46,7 +47,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Other programs read the Parquet files of a storage node, and find the rows that were sent.
 class ParquetReadersTest {
     private static final int BATCHES = 3;
-    private static final int REQUESTS_PER_BATCH = 60;
+    private static final int REQUESTS_PER_BATCH = Effort.of(15, 60);
 
     /// Rows at the edges of what columns can hold. A column that is left out is null. The first row of a signal puts all
     /// of its batches on the same day, and so into one file.

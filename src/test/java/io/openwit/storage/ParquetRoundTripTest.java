@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import io.openwit.columnar.SealedRows;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.otlp.ByteSink;
 import io.openwit.otlp.CanonicalOtlp;
 import io.openwit.otlp.DrawnOtlp;
-import io.openwit.otlp.write.OtlpWriter;
 import io.openwit.otlp.Reading;
+import io.openwit.otlp.write.OtlpWriter;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// canonical form and keep their order.
 class ParquetRoundTripTest {
     private static final int BATCHES = 4;
-    private static final int REQUESTS_PER_BATCH = 300;
+    private static final int REQUESTS_PER_BATCH = Effort.of(30, 300);
 
     @TempDir
     Path dir;

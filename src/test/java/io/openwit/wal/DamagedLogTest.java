@@ -9,6 +9,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.UnreadableSectorException;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
@@ -255,7 +256,7 @@ class DamagedLogTest {
         for (long at = second; at < second + 200; at += 9) {
             places.add(at);
         }
-        for (long place : places) {
+        for (long place : Effort.sample(List.copyOf(places), 20)) {
             harmed(folder -> flip(folder.resolve("000002.wal"), place));
             long inFrame = place < second ? place - group.frames().getFirst() : place - second;
             boolean groupHeader = place < group.frames().getFirst();
@@ -690,7 +691,7 @@ class DamagedLogTest {
     @Test
     void heapsOfDamageAndStrangeFilesNeverStopAStart() throws IOException {
         Random random = new Random(20261128);
-        for (int run = 0; run < 40; run++) {
+        for (int run = 0; run < Effort.of(10, 40); run++) {
             int seed = random.nextInt();
             harmed(folder -> harmAnyhow(folder, new Random(seed)));
             verify();

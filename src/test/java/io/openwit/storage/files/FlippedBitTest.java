@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.openwit.flight.SenderEpoch;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.NodeId;
 import io.openwit.simulation.SimulatedDisk;
@@ -96,7 +97,8 @@ class FlippedBitTest {
                 places.add(file.toString().endsWith(".parquet") ? size - 1 - i : i);
             }
             random.ints(size > 1000 ? SAMPLES / 3 : 0, 0, Math.max(1, size)).forEach(places::add);
-            for (int place : places) {
+            int inBuild = kind == Kind.PARQUET_AND_SMALL_FILES ? 20 : places.size();
+            for (int place : Effort.sample(List.copyOf(places), inBuild)) {
                 SimulatedDisk disk = whole.afterKill();
                 disk.flip(file, place, 1 << random.nextInt(8));
                 try {

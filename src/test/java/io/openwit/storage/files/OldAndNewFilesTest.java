@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -132,8 +133,9 @@ class OldAndNewFilesTest {
     @Test
     void skippingFilesAndRowGroupsChangesNoAnswer() throws QueryFailedException {
         Random random = new Random(SEED);
+        int conditions = Effort.of(15, 150);
         int withRows = 0;
-        for (int i = 0; i < 150; i++) {
+        for (int i = 0; i < conditions; i++) {
             String condition = condition(random, 2);
             String answer = "select list(body order by body) as b, count(*) as n from ";
             // The subquery needs all times.
@@ -148,7 +150,7 @@ class OldAndNewFilesTest {
             }
             withRows += expected.contains("\"n\":0}") ? 0 : 1;
         }
-        assertThat(withRows).isBetween(50, 145);
+        assertThat(withRows).isBetween(conditions / 3, conditions * 29 / 30);
     }
 
     /// `VIEW` is replaced by `logs`, and for the expected answer by a subquery, which needs all times.
@@ -171,7 +173,7 @@ class OldAndNewFilesTest {
             })
     void aConditionLeavesTheOtherTablesOfAQueryAlone(String template) throws QueryFailedException {
         Random random = new Random(SEED);
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < Effort.of(1, 6); i++) {
             String sql = template.replaceAll("\\bLEFT\\b", "l.time" + limit(random))
                     .replaceAll("\\bRIGHT\\b", "r.time" + limit(random));
 

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.openwit.guards.Effort;
 import io.openwit.load.OtlpGenerator;
 import io.openwit.model.Signal;
 import io.openwit.otlp.Reading;
@@ -113,7 +114,8 @@ class StorageLimitsTest {
     /// copies them.
     @Test
     void queriesSeeMoreLandedRowsThanTheirMemoryHolds() throws Exception {
-        int batches = 1_000;
+        // Only the nightly size exceeds the memory. In a build, ExtremeRowsTest does that with fewer, larger rows.
+        int batches = Effort.of(50, 1_000);
         int rows = 300;
         StorageConfig config = RunningStorage.config(dir).withSql(128L << 20, 2, Duration.ofMinutes(2), 10);
         OtlpGenerator spans = new OtlpGenerator("landed", 7, SealedLogs.MIDNIGHT, 1_000);

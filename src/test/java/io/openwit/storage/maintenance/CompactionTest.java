@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.columnar.Column;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
@@ -85,7 +86,7 @@ class CompactionTest {
 
     @Test
     void manySmallFlushesBecomeFewFilesWhileQueriesCountEachRowOnce() throws Exception {
-        int batches = 70;
+        int batches = Effort.of(20, 70);
         try (RunningStorage storage = start(dir).convert().keep()) {
             int most = 0;
             for (int i = 1; i <= batches; i++) {
@@ -133,7 +134,8 @@ class CompactionTest {
 
         // Simulates a crash after the new file is in place and this many small files are deleted; -1 stands for a crash
         // before the new file is in place.
-        for (int gone = -1; gone <= batches; gone++) {
+        for (int step : Effort.sampleBelow(batches + 2, 3)) {
+            int gone = step - 1;
             Path home = dir.resolve("gone" + gone);
             copyTree(small, home);
             Path file = home.resolve(merged.relativize(parquet(merged).getFirst()));

@@ -2,6 +2,7 @@ package io.openwit.storage.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// No accepted row fills the memory of a storage. The property `extreme.seed` repeats a run.
 class ExtremeRowsTest {
     /// Consecutive seeds put the texts into different columns.
-    private static final int SEEDS = 4;
+    private static final int SEEDS = Effort.of(1, 4);
 
     @TempDir
     Path dir;
@@ -24,6 +25,7 @@ class ExtremeRowsTest {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx96m",
+                "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",

@@ -5,6 +5,7 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
@@ -27,9 +28,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// 1,000 tenants send ten rows at a time.
+/// Many tenants send ten rows at a time.
 class ManyTenantsTest {
-    private static final int TENANTS = 1_000;
+    private static final int TENANTS = Effort.of(100, 1_000);
     private static final int ROWS = 10;
 
     @TempDir

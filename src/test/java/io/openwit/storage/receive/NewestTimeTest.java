@@ -7,6 +7,7 @@ import io.openwit.columnar.BatchOpener;
 import io.openwit.columnar.RowFilter;
 import io.openwit.columnar.Sealer;
 import io.openwit.flight.BatchMetadata;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class NewestTimeTest {
-    private static final int BATCHES = 60;
+    private static final int BATCHES = Effort.of(12, 60);
 
     @ParameterizedTest
     @EnumSource

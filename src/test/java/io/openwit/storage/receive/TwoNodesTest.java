@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.FollowedLog;
 import io.openwit.handoff.Handoff;
@@ -209,7 +210,7 @@ class TwoNodesTest {
     /// converts and merges its files and starts again, and a node's archive is restored.
     @Test
     void noRowIsLostWhateverHappensBetweenTheCopies() throws Exception {
-        for (long seed = 1; seed <= 5; seed++) {
+        for (long seed = 1; seed <= Effort.of(1, 5); seed++) {
             Random random = new Random(seed);
             Path home = dir.resolve("seed-" + seed);
             TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);

@@ -5,6 +5,7 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class QueryDuringConversionTest {
-    private static final int BATCHES = 30;
+    private static final int BATCHES = Effort.of(10, 30);
     private static final int ROWS = 50;
 
     @TempDir
