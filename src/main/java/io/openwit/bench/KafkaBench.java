@@ -12,7 +12,7 @@ import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.node.KafkaPart;
+import io.openwit.node.KafkaComponent;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
@@ -91,7 +91,7 @@ public final class KafkaBench {
 
         private static long bytesOfDoor() {
             return Arrays.stream(THREADS.getThreadInfo(THREADS.getAllThreadIds()))
-                    .filter(thread -> thread != null && thread.getThreadName().equals(KafkaPart.LOOP))
+                    .filter(thread -> thread != null && thread.getThreadName().equals(KafkaComponent.LOOP))
                     .mapToLong(thread -> THREADS.getThreadAllocatedBytes(thread.getThreadId()))
                     .sum();
         }

@@ -11,7 +11,7 @@ import io.openwit.metastore.NodeStart;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
-import io.openwit.node.MetadataPart;
+import io.openwit.node.MetadataComponent;
 import io.openwit.process.CommandException;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
@@ -47,7 +47,7 @@ final class MetadataRate {
         try (BenchNode node = BenchNode.open(directory.resolve("metadata"), Behind.STANDING, GIB, true, clocks);
                 EmbeddedPostgresServer postgres = EmbeddedPostgresServer.start(
                         directory.resolve("postgres"),
-                        MetadataPart.binariesCache(directory.resolve("postgres-binaries")),
+                        MetadataComponent.binariesCache(directory.resolve("postgres-binaries")),
                         new SecureRandom());
                 MetadataDatabase database = new MetadataDatabase(postgres.connectionString(), 2)) {
             Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());

@@ -56,15 +56,17 @@ final class LoadWatch {
 
     private void judge(Member member) {
         NodeId node = member.node();
+        int usedPercent = Member.IDLE - member.capacity();
         String load = node + " has " + member.waiting() + " waiting requests, and uses "
-                + (Member.IDLE - member.capacity()) + " % of its buffers";
-        if (thresholds.isBusy(member, busy.contains(node))) {
+                + usedPercent + " % of its buffers";
+        if (thresholds.isBusy(member.waiting(), busy.contains(node))) {
             busy.add(node);
             alarms.raise(Alarm.NODE_BUSY, node.value(), load);
         } else if (busy.remove(node)) {
             alarms.clear(Alarm.NODE_BUSY, node.value());
         }
-        if (member.roles().contains(MemberRole.INGEST) && thresholds.isFull(member, full.contains(node))) {
+        if (member.roles().contains(MemberRole.INGEST)
+                && thresholds.isFull(usedPercent, member.waiting(), full.contains(node))) {
             full.add(node);
             alarms.raise(Alarm.NODE_OVERLOADED, node.value(), load);
         } else if (full.remove(node)) {

@@ -16,7 +16,6 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
@@ -42,7 +41,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     private final FingerprintKey fingerprintKey;
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
-    private final Tenure tenure;
+    private final Fencing fencing;
     private volatile boolean closing;
     private volatile boolean draining;
 
@@ -134,10 +133,10 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
         this.judge = judge;
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
-        tenure = new Tenure(clocks);
+        fencing = new Fencing(clocks);
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantBacklog(wal, config.maxBytes(), clocks);
-        writeLoop = new WriteLoop(wal, judge, queue, backlog, tenure, clocks, telemetry, onPoison);
+        writeLoop = new WriteLoop(wal, judge, queue, backlog, fencing, clocks, telemetry, onPoison);
         queueWatch = new QueueWatch(queue);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
@@ -193,7 +192,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
         if (draining) {
             return new Outcome.Unavailable("the node is draining");
         }
-        String whyNot = tenure.whyNot();
+        String whyNot = fencing.whyNot();
         if (whyNot != null) {
             return new Outcome.Unavailable(whyNot);
         }
@@ -259,8 +258,8 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     }
 
     /// Ends when another process has replaced this one.
-    public Tenure tenure() {
-        return tenure;
+    public Fencing fencing() {
+        return fencing;
     }
 
     /// The WAL, for its followers and its clock. Only this node appends to it.

@@ -31,7 +31,7 @@ final class WriteLoop implements Stepper {
     private final Judge judge;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
-    private final Tenure tenure;
+    private final Fencing fencing;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Runnable onPoison;
@@ -45,7 +45,7 @@ final class WriteLoop implements Stepper {
             Judge judge,
             WriteQueue queue,
             TenantBacklog backlog,
-            Tenure tenure,
+            Fencing fencing,
             Clocks clocks,
             Telemetry telemetry,
             Runnable onPoison) {
@@ -53,7 +53,7 @@ final class WriteLoop implements Stepper {
         this.judge = judge;
         this.queue = queue;
         this.backlog = backlog;
-        this.tenure = tenure;
+        this.fencing = fencing;
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.onPoison = onPoison;
@@ -97,7 +97,7 @@ final class WriteLoop implements Stepper {
     }
 
     private void write() throws IOException {
-        String whyNot = tenure.whyNot();
+        String whyNot = fencing.whyNot();
         if (whyNot != null) {
             // The clients of batches that waited during a pause have sent them to the successor meanwhile.
             answerAll(new Outcome.Unavailable(whyNot));

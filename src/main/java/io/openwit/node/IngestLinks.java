@@ -2,8 +2,11 @@ package io.openwit.node;
 
 import io.openwit.bulk.BulkClient;
 import io.openwit.bulk.BulkClientConfig;
+import io.openwit.cluster.ClusterRoutes;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.model.BatchConsumer;
+import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
 import io.openwit.process.Loops;
@@ -20,7 +23,7 @@ import java.util.function.Supplier;
 
 /// The connections of a gateway to its ingest nodes, each with a thread that keeps it open. Called by one thread at a
 /// time.
-final class IngestLinks {
+final class IngestLinks implements ClusterRoutes.Connector {
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
 
     private final Wiring wiring;
@@ -79,8 +82,13 @@ final class IngestLinks {
         return client;
     }
 
+    @Override
+    public ClusterRoutes.Connection open(HostPort address, NodeId expected) {
+        return new Link(open(address, Optional.of(expected)));
+    }
+
     /// Closes a connection. Batches without an answer are *Unavailable*.
-    void close(BulkClient client) {
+    private void close(BulkClient client) {
         client.close();
         String thread = open.remove(client);
         if (thread != null) {
@@ -90,5 +98,38 @@ final class IngestLinks {
 
     void closeAll() {
         List.copyOf(open.keySet()).forEach(this::close);
+    }
+
+    private final class Link implements ClusterRoutes.Connection {
+        private final BulkClient client;
+
+        Link(BulkClient client) {
+            this.client = client;
+        }
+
+        @Override
+        public BatchConsumer consumer() {
+            return client;
+        }
+
+        @Override
+        public boolean isFailing() {
+            return client.isFailing();
+        }
+
+        @Override
+        public Optional<FingerprintKey> fingerprintKey() {
+            return client.isKnown() ? Optional.of(client.fingerprintKey()) : Optional.empty();
+        }
+
+        @Override
+        public void abandon(String why) {
+            client.abandon(why);
+        }
+
+        @Override
+        public void close() {
+            IngestLinks.this.close(client);
+        }
     }
 }

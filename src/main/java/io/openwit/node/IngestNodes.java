@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.bulk.BulkClient;
+import io.openwit.cluster.ClusterRoutes;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.gateway.Routes;

@@ -15,13 +15,13 @@ final class KafkaDoor {
     /// Joins the consumer group.
     @FunctionalInterface
     interface Opening {
-        KafkaPart open() throws CommandException;
+        KafkaComponent open() throws CommandException;
     }
 
     private final Opening opening;
 
     /// Null while the node drains. Guarded by `this`.
-    private @Nullable KafkaPart part;
+    private @Nullable KafkaComponent reader;
 
     /// Guarded by `this`.
     private boolean stopped;
@@ -29,17 +29,17 @@ final class KafkaDoor {
     /// @throws CommandException the configuration has a mistake
     KafkaDoor(Opening opening, boolean drains) throws CommandException {
         this.opening = opening;
-        part = drains ? null : opening.open();
+        reader = drains ? null : opening.open();
     }
 
     synchronized void drain(boolean wanted) {
-        KafkaPart open = part;
+        KafkaComponent open = reader;
         if (wanted && open != null) {
-            part = null;
+            reader = null;
             open.stop();
         } else if (!wanted && open == null && !stopped) {
             try {
-                part = opening.open();
+                reader = opening.open();
             } catch (CommandException e) {
                 LOG.log(Level.SEVERE, "Kafka is not read again until the node is restarted", e);
             }
@@ -48,7 +48,7 @@ final class KafkaDoor {
 
     /// Empty while the node drains.
     synchronized Optional<KafkaPage> page() {
-        return Optional.ofNullable(part).map(KafkaPart::page);
+        return Optional.ofNullable(reader).map(KafkaComponent::page);
     }
 
     synchronized void stop() {

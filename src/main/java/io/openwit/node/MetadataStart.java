@@ -7,34 +7,34 @@ import java.util.concurrent.FutureTask;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Starts the metadata part in the background, because an embedded Postgres takes seconds. Storage is opened meanwhile.
+/// Starts the metadata component in the background, because an embedded Postgres takes seconds. Storage is opened meanwhile.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 
-    private final FutureTask<MetadataPart> starting;
+    private final FutureTask<MetadataComponent> starting;
 
-    private MetadataStart(FutureTask<MetadataPart> starting) {
+    private MetadataStart(FutureTask<MetadataComponent> starting) {
         this.starting = starting;
     }
 
     static MetadataStart begin(Wiring wiring) throws IOException {
-        boolean hasLog = IngestPart.hasLog(wiring);
-        FutureTask<MetadataPart> starting = new FutureTask<>(() -> MetadataPart.start(wiring, hasLog));
+        boolean hasWal = IngestComponent.hasWal(wiring);
+        FutureTask<MetadataComponent> starting = new FutureTask<>(() -> MetadataComponent.start(wiring, hasWal));
         Thread.ofPlatform().name("metadata-start").daemon(true).start(starting);
         return new MetadataStart(starting);
     }
 
-    /// The started part.
+    /// The started component.
     ///
     /// @throws CommandException it does not start; the message says why
-    MetadataPart await() throws CommandException, InterruptedException {
+    MetadataComponent await() throws CommandException, InterruptedException {
         try {
             return starting.get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof CommandException known) {
                 throw known;
             }
-            throw new IllegalStateException("the metadata part does not start", e.getCause());
+            throw new IllegalStateException("the metadata component does not start", e.getCause());
         }
     }
 
@@ -42,7 +42,7 @@ final class MetadataStart {
         try {
             await().stop();
         } catch (CommandException e) {
-            LOG.log(Level.FINE, "the metadata part did not start, so there is nothing to stop", e);
+            LOG.log(Level.FINE, "the metadata component did not start, so there is nothing to stop", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

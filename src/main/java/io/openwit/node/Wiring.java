@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// What every part of a node needs.
+/// What every component of a node needs.
 ///
 /// @param virtualThreads runs each task on a thread of its own, without a limit
 /// @param tls of the doors, and of the connections to other nodes

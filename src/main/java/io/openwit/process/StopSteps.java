@@ -6,7 +6,7 @@ import java.util.Deque;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// The steps that stop the started parts of a node, the last part first. Thread-safe.
+/// The steps that stop the started components of a node, the last component first. Thread-safe.
 public final class StopSteps {
     private static final Logger LOG = Logger.getLogger(StopSteps.class.getName());
 
@@ -17,21 +17,21 @@ public final class StopSteps {
         void run() throws IOException;
     }
 
-    private record Named(String part, Step step) {}
+    private record Named(String component, Step step) {}
 
-    /// Call this as soon as a part has started.
-    public synchronized void add(String part, Step step) {
-        steps.push(new Named(part, step));
+    /// Call this as soon as a component has started.
+    public synchronized void add(String component, Step step) {
+        steps.push(new Named(component, step));
     }
 
-    /// Runs all steps once. A part that fails to stop is logged, and the others are stopped all the same.
+    /// Runs all steps once. A component that fails to stop is logged, and the others are stopped all the same.
     public synchronized void run() {
         while (!steps.isEmpty()) {
             Named next = steps.pop();
             try {
                 next.step().run();
             } catch (IOException | RuntimeException e) {
-                LOG.log(Level.WARNING, "not stopped cleanly: part=" + next.part(), e);
+                LOG.log(Level.WARNING, "not stopped cleanly: part=" + next.component(), e);
             }
         }
     }

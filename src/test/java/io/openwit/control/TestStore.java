@@ -8,14 +8,14 @@ import java.util.HashSet;
 import java.util.Set;
 
 /// Keeps what Postgres would keep, and can be away.
-final class TestStore implements ControlStore {
-    final Set<NodeId> drains = new HashSet<>();
-    boolean away;
+public final class TestStore implements ControlStore {
+    public final Set<NodeId> drains = new HashSet<>();
+    public boolean away;
     private final Clocks clocks;
     private Lease lease = new Lease("", 0);
     private long endNanos;
 
-    TestStore(Clocks clocks) {
+    public TestStore(Clocks clocks) {
         this.clocks = clocks;
         endNanos = clocks.monotonicNanos();
     }

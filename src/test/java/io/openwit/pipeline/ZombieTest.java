@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
-import io.openwit.ingest.Tenure;
+import io.openwit.ingest.Fencing;
 import io.openwit.load.LoadOptions;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
@@ -28,7 +28,7 @@ class ZombieTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /// A process that was paused for this long accepts nothing before it has asked for a successor.
-    private static final Duration PAUSE = Tenure.MAX_SILENCE.plusSeconds(1);
+    private static final Duration PAUSE = Fencing.MAX_SILENCE.plusSeconds(1);
 
     @TempDir
     Path directory;

@@ -1,6 +1,6 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
-import io.openwit.ingest.Tenure;
+import io.openwit.ingest.Fencing;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
@@ -13,11 +13,11 @@ import java.util.function.Supplier;
 ///
 /// This process then accepts nothing more. What it still sends is refused by storage and Postgres, which know the
 /// epoch of its successor.
-final class SuccessorWatch implements Stepper {
+public final class SuccessorWatch implements Stepper {
     /// After a pause, batches are refused at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
-    private final Tenure tenure;
+    private final Fencing fencing;
     private final Supplier<Optional<String>> successor;
     private final LongSupplier askedNanos;
     private final Consumer<String> onReplaced;
@@ -31,19 +31,19 @@ final class SuccessorWatch implements Stepper {
     /// @param successor how the successor was noticed, in words; empty if there is none
     /// @param askedNanos when Postgres was last asked for a successor, by the monotonic clock
     /// @param onReplaced called once, with the words of `successor`
-    SuccessorWatch(
-            Tenure tenure,
+    public SuccessorWatch(
+            Fencing fencing,
             Supplier<Optional<String>> successor,
             LongSupplier askedNanos,
             Consumer<String> onReplaced,
             Clocks clocks) {
-        this.tenure = tenure;
+        this.fencing = fencing;
         this.successor = successor;
         this.askedNanos = askedNanos;
         this.onReplaced = onReplaced;
         this.clocks = clocks;
         steppedNanos = clocks.monotonicNanos();
-        tenure.confirm(steppedNanos);
+        fencing.confirm(steppedNanos);
     }
 
     @Override
@@ -52,7 +52,7 @@ final class SuccessorWatch implements Stepper {
             return false;
         }
         long now = clocks.monotonicNanos();
-        if (now - steppedNanos > Tenure.MAX_SILENCE.toNanos()) {
+        if (now - steppedNanos > Fencing.MAX_SILENCE.toNanos()) {
             isHeld = true;
             resumedNanos = now;
         }
@@ -60,7 +60,7 @@ final class SuccessorWatch implements Stepper {
         Optional<String> found = successor.get();
         if (found.isPresent()) {
             isReplaced = true;
-            tenure.end(found.get());
+            fencing.end(found.get());
             onReplaced.accept(found.get());
             return false;
         }
@@ -69,7 +69,7 @@ final class SuccessorWatch implements Stepper {
         }
         if (!isHeld) {
             // Not the present time, because the process may have been paused in this step.
-            tenure.confirm(now);
+            fencing.confirm(now);
         }
         return false;
     }

@@ -1,11 +1,12 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
 import io.openwit.archive.ArchiveReader;
+import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.disk.Disk;
-import io.openwit.model.NodeId;
+import io.openwit.model.Clocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -16,41 +17,49 @@ import java.util.logging.Logger;
 /// The WAL may be lost, or restored from an older copy. If the node then started with an epoch that was in use before,
 /// storage and Postgres would take it for a process that has been replaced. So all that know epochs of the node are
 /// asked. The clock stands in for those that cannot be asked, because it is ahead of every earlier start.
-final class StartEpoch {
+public final class StartEpoch {
     private static final Logger LOG = Logger.getLogger(StartEpoch.class.getName());
 
-    private StartEpoch() {}
+    private final Config config;
+    private final Disk disk;
+    private final Path archive;
+    private final Clocks clocks;
+
+    /// @param archive the directory of the node's archive
+    public StartEpoch(Config config, Disk disk, Path archive, Clocks clocks) {
+        this.config = config;
+        this.disk = disk;
+        this.archive = archive;
+        this.clocks = clocks;
+    }
 
     /// The highest epoch of the node outside its WAL.
     ///
     /// @param ofPostgres the last epoch that Postgres knows; empty if it does not answer
-    static long floor(
-            Wiring wiring, Disk disk, NodeId node, boolean hasLog, OptionalLong ofPostgres, HandoffPart.Target target)
-            throws InterruptedException {
-        long known = Math.max(ofPostgres.orElse(0), archived(wiring, disk, node));
-        boolean isPostgresShared = wiring.get(ConfigKeys.POSTGRES).isPresent();
+    public long floor(boolean hasWal, OptionalLong ofPostgres, StorageEpochs storage) throws InterruptedException {
+        long known = Math.max(ofPostgres.orElse(0), archived());
+        boolean isPostgresShared = config.get(ConfigKeys.POSTGRES).isPresent();
         // The other members of a cluster remember epochs, and Postgres has the same ones if the nodes share it.
-        boolean isClustered = GossipRules.listen(wiring.config()).isPresent();
+        boolean isClustered = GossipRules.listen(config).isPresent();
         if (ofPostgres.isEmpty() || isClustered && !isPostgresShared) {
-            known = Math.max(known, ofClock(wiring));
+            known = Math.max(known, ofClock(clocks));
         }
-        if (hasLog && FlightEndpoints.isStorageInside(wiring.config())) {
+        if (hasWal && FlightEndpoints.isStorageInside(config)) {
             return known; // the storage was lost or restored together with the WAL
         }
-        for (OptionalLong ofStorage : HandoffPart.epochs(wiring, target, node)) {
-            known = Math.max(known, ofStorage.orElseGet(() -> ofClock(wiring)));
+        for (OptionalLong ofStorage : storage.ask()) {
+            known = Math.max(known, ofStorage.orElseGet(() -> ofClock(clocks)));
         }
         return known;
     }
 
     /// The last epoch in the archive. If the archive cannot be read, the clock gives the epoch, because the archive may
     /// be readable later, and would then know old batches.
-    private static long archived(Wiring wiring, Disk disk, NodeId node) {
-        Path archive = wiring.directory().resolve("archive");
+    private long archived() {
         try {
-            return new ArchiveReader(disk, archive).lastEpoch(node);
+            return new ArchiveReader(disk, archive).lastEpoch(config.get(ConfigKeys.NODE_ID_KEY));
         } catch (IOException e) {
-            long epoch = ofClock(wiring);
+            long epoch = ofClock(clocks);
             LOG.warning("the archive cannot be read, so the clock gives the epoch of new batches: dir=" + archive
                     + " epoch=" + epoch + " reason=" + e);
             return epoch;
@@ -58,7 +67,7 @@ final class StartEpoch {
     }
 
     /// The seconds since 1970.
-    static long ofClock(Wiring wiring) {
-        return wiring.clocks().wallNanos() / 1_000_000_000L;
+    public static long ofClock(Clocks clocks) {
+        return clocks.wallNanos() / 1_000_000_000L;
     }
 }

@@ -1,11 +1,11 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
-import io.openwit.bulk.BulkClient;
 import io.openwit.config.HostPort;
 import io.openwit.control.Routing;
 import io.openwit.control.Routing.Fitness;
 import io.openwit.gateway.Route;
 import io.openwit.gateway.Routes;
+import io.openwit.model.BatchConsumer;
 import io.openwit.model.Bell;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 /// Finds the ingest nodes through gossip, keeps a connection to each, and decides which of them take new rows.
 ///
 /// The thread `routing` steps it. [#current] and [#key] are thread-safe.
-final class ClusterRoutes implements Stepper {
+public final class ClusterRoutes implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
     private static final long LOOK_NANOS = 250_000_000L;
 
     private static final Logger LOG = Logger.getLogger(ClusterRoutes.class.getName());
 
-    private final IngestLinks connections;
+    private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
     private final Bell bell = new Bell();
@@ -47,24 +47,46 @@ final class ClusterRoutes implements Stepper {
     private volatile @Nullable Routes routes;
     private volatile @Nullable FingerprintKey key;
 
-    /// The connection to one node.
+    /// Connects to an ingest node, without waiting for it.
+    @FunctionalInterface
+    public interface Connector {
+        Connection open(HostPort address, NodeId expected);
+    }
+
+    /// The connection to one ingest node.
+    public interface Connection {
+        BatchConsumer consumer();
+
+        /// Whether the node does not answer the requests of this gateway.
+        boolean isFailing();
+
+        /// Empty until the node has told the key.
+        Optional<FingerprintKey> fingerprintKey();
+
+        /// Answers the batches in flight with *Unavailable*.
+        void abandon(String why);
+
+        void close();
+    }
+
+    /// One ingest node as this gateway knows it.
     ///
     /// @param alive whether gossip heard the node when it was looked at last
-    private record Link(HostPort address, BulkClient client, Route route, boolean alive) {}
+    private record Link(HostPort address, Connection connection, Route route, boolean alive) {}
 
-    ClusterRoutes(IngestLinks connections, Supplier<ClusterView> cluster, Telemetry telemetry) {
-        this.connections = connections;
+    public ClusterRoutes(Connector connector, Supplier<ClusterView> cluster, Telemetry telemetry) {
+        this.connector = connector;
         this.cluster = cluster;
         this.telemetry = telemetry;
     }
 
     /// The present routes; null until an ingest node takes rows.
-    @Nullable Routes current() {
+    public @Nullable Routes current() {
         return routes;
     }
 
     /// The key of all fingerprints; null until an ingest node has said it.
-    @Nullable FingerprintKey key() {
+    public @Nullable FingerprintKey key() {
         return key;
     }
 
@@ -75,13 +97,12 @@ final class ClusterRoutes implements Stepper {
         disconnect(view);
         if (key == null) {
             links.values().stream()
-                    .map(Link::client)
-                    .filter(BulkClient::isKnown)
+                    .flatMap(link -> link.connection().fingerprintKey().stream())
                     .findFirst()
-                    .ifPresent(client -> key = client.fingerprintKey());
+                    .ifPresent(told -> key = told);
         }
         Set<NodeId> failing = links.entrySet().stream()
-                .filter(link -> link.getValue().client().isFailing())
+                .filter(link -> link.getValue().connection().isFailing())
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         Map<NodeId, Fitness> nodes = Routing.fitness(view, Routing.plan(view), failing);
@@ -108,17 +129,17 @@ final class ClusterRoutes implements Stepper {
             if (known != null && known.address().equals(address.get())) {
                 if (known.alive() && !sighting.alive()) {
                     // Clients wait for these answers. Another node can take the batches.
-                    known.client().abandon("the node does not answer gossip");
+                    known.connection().abandon("the node does not answer gossip");
                 }
-                links.put(member.node(), new Link(known.address(), known.client(), known.route(), sighting.alive()));
+                links.put(member.node(), new Link(known.address(), known.connection(), known.route(), sighting.alive()));
                 continue;
             }
             if (known != null) {
-                connections.close(known.client());
+                known.connection().close();
             }
-            BulkClient client = connections.open(address.get(), Optional.of(member.node()));
-            Route route = new Route(member.node().value(), client);
-            links.put(member.node(), new Link(address.get(), client, route, sighting.alive()));
+            Connection connection = connector.open(address.get(), member.node());
+            Route route = new Route(member.node().value(), connection.consumer());
+            links.put(member.node(), new Link(address.get(), connection, route, sighting.alive()));
         }
     }
 
@@ -151,7 +172,7 @@ final class ClusterRoutes implements Stepper {
         links.values().removeIf(link -> {
             boolean isForgotten = !kept.contains(new NodeId(link.route().name())) && !used.contains(link.route());
             if (isForgotten) {
-                connections.close(link.client());
+                link.connection().close();
             }
             return isForgotten;
         });

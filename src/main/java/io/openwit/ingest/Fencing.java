@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 /// Whether this process may still accept batches for its node. Another process may have replaced it, for example while
 /// it was paused. Thread-safe.
 ///
-/// The process confirms its tenure many times a second. If it has not done so for [#MAX_SILENCE], it was paused, and
-/// accepts nothing until it has asked whether it was replaced. Without a first [#confirm] the tenure has no end.
-public final class Tenure {
+/// The process confirms many times a second that it has not been replaced. If it has not done so for
+/// [#MAX_SILENCE], it was paused, and accepts nothing until it has asked again. Before the first [#confirm], no pause
+/// is detected.
+public final class Fencing {
     /// Longer than a garbage collection or a slow disk takes, and shorter than the start of another process.
     public static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
@@ -18,7 +19,7 @@ public final class Tenure {
     private volatile long confirmedNanos;
     private volatile @Nullable String ended;
 
-    public Tenure(Clocks clocks) {
+    public Fencing(Clocks clocks) {
         this.clocks = clocks;
     }
 

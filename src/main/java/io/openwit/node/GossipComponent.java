@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.cluster.OwnMember;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.config.rules.GossipRules;
@@ -25,7 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /// This process as a member of the cluster: opens the gossip port, and tells the other members what it does.
-final class GossipPart {
+final class GossipComponent {
     private static final String RECEIVER = "gossip";
     private static final String ANNOUNCER = "gossip-state";
 
@@ -42,7 +43,7 @@ final class GossipPart {
     /// Joins the cluster, if the configuration names one.
     ///
     /// @throws CommandException the port cannot be opened, or the secret cannot be read
-    static Optional<GossipPart> start(Wiring wiring, OwnMember own) throws CommandException {
+    static Optional<GossipComponent> start(Wiring wiring, OwnMember own) throws CommandException {
         Optional<HostPort> listen = GossipRules.listen(wiring.config());
         if (listen.isEmpty()) {
             // A node without a cluster sees itself.
@@ -51,9 +52,9 @@ final class GossipPart {
             return Optional.empty();
         }
         try {
-            GossipPart part = open(wiring, listen.get(), own);
-            part.join();
-            return Optional.of(part);
+            GossipComponent component = open(wiring, listen.get(), own);
+            component.join();
+            return Optional.of(component);
         } catch (CommandException e) {
             if (!wiring.config().isOfFirstRelease()) {
                 throw e;
@@ -64,7 +65,7 @@ final class GossipPart {
         }
     }
 
-    private static GossipPart open(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
+    private static GossipComponent open(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
         HostPort advertised = GossipRules.advertised(wiring.config(), listen);
         GossipConfig config = new GossipConfig(
                 listen.host(), listen.port(), advertised.host(), advertised.port(),
@@ -78,10 +79,10 @@ final class GossipPart {
             opened.set(membership);
             return membership.port();
         });
-        return new GossipPart(wiring, own, Objects.requireNonNull(opened.get()));
+        return new GossipComponent(wiring, own, Objects.requireNonNull(opened.get()));
     }
 
-    private GossipPart(Wiring wiring, OwnMember own, Membership membership) {
+    private GossipComponent(Wiring wiring, OwnMember own, Membership membership) {
         this.wiring = wiring;
         this.own = own;
         this.membership = membership;

@@ -37,8 +37,8 @@ import java.util.logging.Logger;
 
 /// Sends batches to storage. Each endpoint has a follower of the WAL, a thread and a connection. All endpoints share
 /// the dead letters.
-final class HandoffPart {
-    private static final Logger LOG = Logger.getLogger(HandoffPart.class.getName());
+final class HandoffComponent {
+    private static final Logger LOG = Logger.getLogger(HandoffComponent.class.getName());
 
     /// A handoff sets a batch aside in its next step, unless its disk or thread hangs.
     private static final int SET_ASIDE_SECONDS = 30;
@@ -70,7 +70,7 @@ final class HandoffPart {
     /// Opens the followers. Nothing is sent before [#start].
     ///
     /// @param directory of the node's WAL
-    HandoffPart(Wiring wiring, Disk disk, IngestNode node, Path directory, Target target) throws IOException {
+    HandoffComponent(Wiring wiring, Disk disk, IngestNode node, Path directory, Target target) throws IOException {
         this.wiring = wiring;
         this.node = node;
         this.target = target;

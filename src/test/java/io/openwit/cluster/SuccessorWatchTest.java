@@ -1,9 +1,9 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.ingest.Tenure;
+import io.openwit.ingest.Fencing;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
 import io.openwit.model.Member;
@@ -27,28 +27,28 @@ class SuccessorWatchTest {
     private static final NodeId N1 = new NodeId("n1");
 
     private final ManualClocks clocks = new ManualClocks();
-    private final Tenure tenure = new Tenure(clocks);
+    private final Fencing fencing = new Fencing(clocks);
     private final AtomicReference<Optional<String>> successor = new AtomicReference<>(Optional.empty());
     private final AtomicLong askedNanos = new AtomicLong(clocks.monotonicNanos());
     private final List<String> replaced = new ArrayList<>();
     private final SuccessorWatch watch =
-            new SuccessorWatch(tenure, successor::get, askedNanos::get, replaced::add, clocks);
+            new SuccessorWatch(fencing, successor::get, askedNanos::get, replaced::add, clocks);
 
     @Test
     void afterAPauseNothingIsAcceptedUntilPostgresWasAsked() {
-        clocks.pass(Tenure.MAX_SILENCE.toNanos());
-        assertThat(tenure.whyNot()).isNull();
+        clocks.pass(Fencing.MAX_SILENCE.toNanos());
+        assertThat(fencing.whyNot()).isNull();
         clocks.pass(1);
-        assertThat(tenure.whyNot()).contains("was paused");
+        assertThat(fencing.whyNot()).contains("was paused");
 
         watch.step();
         clocks.passSeconds(1);
         watch.step();
-        assertThat(tenure.whyNot()).contains("was paused");
+        assertThat(fencing.whyNot()).contains("was paused");
 
         askedNanos.set(clocks.monotonicNanos());
         watch.step();
-        assertThat(tenure.whyNot()).isNull();
+        assertThat(fencing.whyNot()).isNull();
     }
 
     @Test
@@ -58,7 +58,7 @@ class SuccessorWatchTest {
             watch.step();
             clocks.passSeconds(1);
         }
-        assertThat(tenure.whyNot()).isNull();
+        assertThat(fencing.whyNot()).isNull();
     }
 
     @Test
@@ -69,7 +69,7 @@ class SuccessorWatchTest {
         watch.step();
 
         assertThat(replaced).containsExactly("there is a later start");
-        assertThat(tenure.whyNot()).isEqualTo("there is a later start");
+        assertThat(fencing.whyNot()).isEqualTo("there is a later start");
     }
 
     @Test

@@ -23,7 +23,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// The Postgres of an ingest node: an embedded one in the node's directory, or the one that the configuration names.
-public final class MetadataPart {
+public final class MetadataComponent {
     /// The address for an embedded Postgres that does not start. No server listens there.
     private static final String NOWHERE = "postgresql://openwit@127.0.0.1:1/postgres";
 
@@ -35,20 +35,20 @@ public final class MetadataPart {
 
     /// Starts the embedded Postgres, if there is one. Does not connect yet.
     ///
-    /// @param hasLog whether the node has a WAL already; if so, it also starts without Postgres
-    static MetadataPart start(Wiring wiring, boolean hasLog) throws CommandException {
+    /// @param hasWal whether the node has a WAL already; if so, it also starts without Postgres
+    static MetadataComponent start(Wiring wiring, boolean hasWal) throws CommandException {
         Optional<String> connection = wiring.get(ConfigKeys.POSTGRES);
-        EmbeddedPostgresServer embedded = connection.isPresent() ? null : startEmbedded(wiring, hasLog);
+        EmbeddedPostgresServer embedded = connection.isPresent() ? null : startEmbedded(wiring, hasWal);
         String address = connection.orElseGet(() -> embedded == null ? NOWHERE : embedded.connectionString());
         try {
             MetadataDatabase database = new MetadataDatabase(address, wiring.get(ConfigKeys.POSTGRES_CONNECTIONS));
-            return new MetadataPart(wiring, embedded, database, maxBytes(wiring));
+            return new MetadataComponent(wiring, embedded, database, maxBytes(wiring));
         } catch (MetastoreConfigException e) {
             throw misconfigured(e);
         }
     }
 
-    private static @Nullable EmbeddedPostgresServer startEmbedded(Wiring wiring, boolean hasLog)
+    private static @Nullable EmbeddedPostgresServer startEmbedded(Wiring wiring, boolean hasWal)
             throws CommandException {
         try {
             return EmbeddedPostgresServer.start(
@@ -56,7 +56,7 @@ public final class MetadataPart {
                     binariesCache(wiring.directory().resolve("postgres-binaries")),
                     wiring.random());
         } catch (IOException e) {
-            if (!hasLog) {
+            if (!hasWal) {
                 throw CommandException.failed("the embedded Postgres does not start: " + e.getMessage(), e);
             }
             wiring.telemetry()
@@ -104,7 +104,7 @@ public final class MetadataPart {
         }
     }
 
-    private MetadataPart(
+    private MetadataComponent(
             Wiring wiring, @Nullable EmbeddedPostgresServer embedded, MetadataDatabase database, long maxBytes) {
         this.wiring = wiring;
         this.embedded = embedded;
@@ -119,7 +119,7 @@ public final class MetadataPart {
     }
 
     /// Waits for Postgres as long as it takes.
-    void await() throws CommandException, InterruptedException {
+    void awaitPostgres() throws CommandException, InterruptedException {
         try {
             queries.awaitTables();
         } catch (MetastoreConfigException e) {
@@ -128,9 +128,9 @@ public final class MetadataPart {
     }
 
     /// The last epoch of the node that Postgres knows; see [StartQueries#lastEpoch].
-    OptionalLong lastEpoch(NodeId node, boolean hasLog) throws CommandException, InterruptedException {
+    OptionalLong lastEpoch(NodeId node, boolean hasWal) throws CommandException, InterruptedException {
         try {
-            return queries.lastEpoch(batches, node, hasLog);
+            return queries.lastEpoch(batches, node, hasWal);
         } catch (MetastoreConfigException e) {
             throw misconfigured(e);
         }

@@ -7,6 +7,9 @@ import io.openwit.archive.ArchiveIndex;
 import io.openwit.archive.ArchiveScrub;
 import io.openwit.bulk.BulkServer;
 import io.openwit.bulk.BulkServerConfig;
+import io.openwit.cluster.Replacement;
+import io.openwit.cluster.StartEpoch;
+import io.openwit.cluster.SuccessorWatch;
 import io.openwit.config.ConfigKeys;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskError;
@@ -18,12 +21,12 @@ import io.openwit.ingest.WalOpening;
 import io.openwit.metastore.Metastore;
 import io.openwit.metastore.NodeStart;
 import io.openwit.metastore.WatchedPosition;
+import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
 import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
 import io.openwit.process.Loops;
-import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
@@ -40,13 +43,14 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The ingest node of this process: its WAL, the followers of the WAL, and the door for gateways.
-final class IngestPart {
-    private static final Logger LOG = Logger.getLogger(IngestPart.class.getName());
+final class IngestComponent {
+    private static final Logger LOG = Logger.getLogger(IngestComponent.class.getName());
 
     /// Limits the bytes of batches that wait for the WAL writer. Further requests are throttled, which keeps the
     /// latency flat.
@@ -58,40 +62,37 @@ final class IngestPart {
     private static final int MIN_SEGMENTS = 4;
     private static final long LOOK_MILLIS = 5;
 
-    /// The pause between two questions to an endpoint that takes this process for one that was replaced.
-    private static final long ASK_STORAGE_NANOS = 1_000_000_000L;
-
     private final Wiring wiring;
     private final Disk disk;
-    private final MetadataPart metadata;
-    private final HandoffPart.Target target;
+    private final MetadataComponent metadata;
+    private final HandoffComponent.Target target;
     private final IngestNode node;
-    private final HandoffPart handoff;
+    private final HandoffComponent handoff;
     private final @Nullable Archive archive;
     private final Metastore metastore;
     private final List<Follower> followers;
     private final BulkServer bulk;
-    private long askedStorageNanos;
 
     /// Whether [#replacePredecessor] was called.
     private boolean hasReplaced;
 
     /// Whether the directory already has a WAL.
-    static boolean hasLog(Wiring wiring) throws IOException {
+    static boolean hasWal(Wiring wiring) throws IOException {
         return Wal.isIn(new FileDisk(), config(wiring).logDirectory());
     }
 
     /// Opens the WAL, and starts its threads. Opens no door yet.
     ///
-    /// @param metadata the caller stops it, after this part
-    static IngestPart start(Wiring wiring, MetadataPart metadata, HandoffPart.Target target, Predicate<String> gateways)
+    /// @param metadata the caller stops it, after this component
+    static IngestComponent start(Wiring wiring, MetadataComponent metadata, HandoffComponent.Target target, Predicate<String> gateways)
             throws IOException, CommandException, InterruptedException {
         Disk disk = new FileDisk();
         IngestConfig config = config(wiring);
-        boolean hasLog = hasLog(wiring);
-        long epochFloor = StartEpoch.floor(
-                wiring, disk, config.node(), hasLog, metadata.lastEpoch(config.node(), hasLog), target);
-        if (!hasLog) {
+        boolean hasWal = hasWal(wiring);
+        long epochFloor = new StartEpoch(wiring.config(), disk, wiring.directory().resolve("archive"), wiring.clocks())
+                .floor(hasWal, metadata.lastEpoch(config.node(), hasWal),
+                        () -> HandoffComponent.epochs(wiring, target, config.node()));
+        if (!hasWal) {
             IngestNode.adoptKey(config, disk, metadata.sharedKey());
         }
         String failed = "the WAL in " + config.logDirectory()
@@ -99,14 +100,14 @@ final class IngestPart {
         Runnable onPoison = () -> wiring.fatal().accept(failed);
         IngestNode node;
         try {
-            Disk ofLog = new LostSectors(disk, config.logDirectory(), wiring.clocks());
-            Wal log = WalOpening.retry(wiring.clocks(), () -> IngestNode.openLog(
-                    config, ofLog, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
+            Disk walDisk = new LostSectors(disk, config.logDirectory(), wiring.clocks());
+            Wal wal = WalOpening.retry(wiring.clocks(), () -> IngestNode.openLog(
+                    config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
             try {
                 node = WalOpening.retry(wiring.clocks(), () -> IngestNode.over(
-                        log, config, ofLog, wiring.clocks(), wiring.random(), wiring.telemetry(), onPoison));
+                        wal, config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), onPoison));
             } catch (IOException | RuntimeException | InterruptedException e) {
-                log.close();
+                wal.close();
                 throw e;
             }
         } catch (IOException e) {
@@ -115,7 +116,7 @@ final class IngestPart {
             }
             throw e;
         }
-        return new IngestPart(wiring, disk, metadata, node, hasLog, target, gateways);
+        return new IngestComponent(wiring, disk, metadata, node, hasWal, target, gateways);
     }
 
     private static IngestConfig config(Wiring wiring) throws IOException {
@@ -142,13 +143,13 @@ final class IngestPart {
                 MAX_QUEUE_BYTES);
     }
 
-    private IngestPart(
+    private IngestComponent(
             Wiring wiring,
             Disk disk,
-            MetadataPart metadata,
+            MetadataComponent metadata,
             IngestNode node,
-            boolean hadLog,
-            HandoffPart.Target target,
+            boolean hadWal,
+            HandoffComponent.Target target,
             Predicate<String> gateways)
             throws IOException {
         this.wiring = wiring;
@@ -156,26 +157,26 @@ final class IngestPart {
         this.metadata = metadata;
         this.target = target;
         this.node = node;
-        Wal log = node.log();
+        Wal wal = node.log();
         followers = new ArrayList<>();
-        handoff = new HandoffPart(wiring, disk, node, config(wiring).logDirectory(), target);
+        handoff = new HandoffComponent(wiring, disk, node, config(wiring).logDirectory(), target);
         followers.addAll(handoff.followers());
         if (wiring.get(ConfigKeys.ARCHIVE_ENABLED)) {
             try {
-                Archive.leaveMissed(archiveDirectory(), log.followers(), disk, wiring.clocks());
+                Archive.leaveMissed(archiveDirectory(), wal.followers(), disk, wiring.clocks());
             } catch (IOException e) {
                 LOG.warning("the batches that the archive missed while it was off cannot be recorded as a gap: " + e);
             }
             archive = archive(disk, follower("archive", true));
         } else {
             archive = null;
-            log.followers().release("archive");
+            wal.followers().release("archive");
         }
-        metastore = metastore(follower("metastore", false), hadLog);
+        metastore = metastore(follower("metastore", false), hadWal);
         bulk = new BulkServer(
                 BulkServerConfig.of(wiring.get(ConfigKeys.INGEST_BIND), wiring.get(ConfigKeys.INGEST_PORT))
                         .withTls(wiring.tls().door(ConfigKeys.INGEST_TLS)),
-                log.node(),
+                wal.node(),
                 node.fingerprintKey(),
                 node,
                 gateways,
@@ -239,7 +240,7 @@ final class IngestPart {
         return new Archive(config, follower, disk, wiring.clocks(), randomOfOneThread(), wiring.telemetry());
     }
 
-    private Metastore metastore(Follower follower, boolean hadLog) {
+    private Metastore metastore(Follower follower, boolean hadWal) {
         NodeId name = node.node();
         List<WatchedPosition> watched = new ArrayList<>(handoff.watched());
         Archive archived = archive;
@@ -249,7 +250,7 @@ final class IngestPart {
         return new Metastore(
                 metadata.batches(),
                 follower,
-                new NodeStart(name, node.epoch(), node.incarnation(), !hadLog, node.log().durable().bytes()),
+                new NodeStart(name, node.epoch(), node.incarnation(), !hadWal, node.log().durable().bytes()),
                 watched,
                 handoff::followerOf,
                 handoff.letters()::failed,
@@ -266,34 +267,31 @@ final class IngestPart {
         return node;
     }
 
-    /// How this process has noticed that another start of the node has replaced it; empty if none has.
+    /// Starts to watch for a later start of this node.
     ///
-    /// An endpoint that is not OpenWit's may take a sender for a stale one by mistake. So its refusal alone proves
-    /// nothing.
-    Optional<String> successor() {
-        Optional<String> ofPostgres = metastore.replacedBy();
-        long now = wiring.clocks().monotonicNanos();
-        if (ofPostgres.isPresent()
-                || !wiring.telemetry().alarms().standing().containsKey(Alarm.STALE_SENDER.label())
-                || now - askedStorageNanos < ASK_STORAGE_NANOS) {
-            return ofPostgres;
-        }
-        askedStorageNanos = now;
-        try {
-            return HandoffPart.epochs(wiring, target, node.node()).stream()
-                    .filter(known -> known.orElse(0) > node.epoch())
-                    .findFirst()
-                    .map(known -> "storage knows a later start of node " + node.node() + ", with epoch "
-                            + known.getAsLong() + ", and this is " + node.epoch());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return Optional.empty();
-        }
+    /// @param members empty if this node belongs to no cluster
+    /// @param leave called when a later start has replaced this one
+    void watchForSuccessor(Optional<Supplier<ClusterView>> members, Runnable leave) {
+        Replacement replacement = new Replacement(
+                node.node(),
+                node.epoch(),
+                new Replacement.Sources(
+                        members, metastore::replacedBy, () -> HandoffComponent.epochs(wiring, target, node.node())),
+                wiring.directory().resolve("wal"),
+                leave,
+                wiring.clocks(),
+                wiring.telemetry().alarms());
+        wiring.loops().start("successor", new SuccessorWatch(
+                node.fencing(), replacement::findSuccessor, metastore::askedNanos, replacement::yieldTo, wiring.clocks()));
     }
 
-    /// When Postgres was last asked whether another start has replaced this one, by the monotonic clock.
-    long askedNanos() {
-        return metastore.askedNanos();
+    void stopWatchingForSuccessor() {
+        wiring.loops().stop("successor", wiring.stopTimeout());
+    }
+
+    /// Whether no batch waits for the writer or for a follower.
+    boolean isEmpty() {
+        return node.waiting() == 0 && lagBytes() == 0;
     }
 
     /// Bytes of the WAL that the slowest follower has not processed yet.
@@ -305,7 +303,7 @@ final class IngestPart {
         return handoff.letters();
     }
 
-    MetadataPart metadata() {
+    MetadataComponent metadata() {
         return metadata;
     }
 

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The gateway of this process: its workers, the OTLP doors, and the connections to the ingest nodes.
-final class GatewayPart {
+final class GatewayComponent {
     private static final long LOOK_MILLIS = 2;
 
     private final Wiring wiring;
@@ -49,7 +49,7 @@ final class GatewayPart {
     private final @Nullable OtlpHttpServer http;
 
     /// Makes a gateway that shares its process with an ingest node.
-    static GatewayPart direct(
+    static GatewayComponent direct(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
@@ -57,7 +57,7 @@ final class GatewayPart {
             IngestNode node)
             throws CommandException {
         Routes routes = Routes.fixed(new RoutingTable(List.of(node.node().value())), List.of(node));
-        return new GatewayPart(
+        return new GatewayComponent(
                 wiring,
                 tokens,
                 quotas,
@@ -72,7 +72,7 @@ final class GatewayPart {
     /// fingerprint key in it.
     ///
     /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
-    static GatewayPart remote(
+    static GatewayComponent remote(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
@@ -82,7 +82,7 @@ final class GatewayPart {
         IngestNodes nodes = IngestNodes.open(wiring, cluster);
         try {
             // This process has no WAL, so it has no last arrival time that could cast doubt on its clock.
-            return new GatewayPart(
+            return new GatewayComponent(
                     wiring, tokens, quotas, nodes.routes(), nodes.key(), () -> false, rejects, nodes::close);
         } catch (CommandException | RuntimeException e) {
             nodes.close();
@@ -90,7 +90,7 @@ final class GatewayPart {
         }
     }
 
-    private GatewayPart(
+    private GatewayComponent(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,

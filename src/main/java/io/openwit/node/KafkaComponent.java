@@ -20,8 +20,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// The Kafka door of this process.
-public final class KafkaPart {
-    private static final Logger LOG = Logger.getLogger(KafkaPart.class.getName());
+public final class KafkaComponent {
+    private static final Logger LOG = Logger.getLogger(KafkaComponent.class.getName());
 
     /// The name of the thread that reads Kafka.
     public static final String LOOP = "kafka";
@@ -36,7 +36,7 @@ public final class KafkaPart {
     /// Starts to read.
     ///
     /// @throws CommandException the configuration has a mistake; the message says what to change
-    KafkaPart(Wiring wiring, Gateway gateway, InputLetters letters) throws CommandException {
+    KafkaComponent(Wiring wiring, Gateway gateway, InputLetters letters) throws CommandException {
         this.wiring = wiring;
         List<TopicRule> topics = KafkaRules.topics(wiring.config());
         Map<String, String> properties = KafkaRules.properties(wiring.config());

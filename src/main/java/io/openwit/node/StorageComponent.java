@@ -3,6 +3,7 @@ package io.openwit.node;
 import io.openwit.admin.api.SqlAnswers;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
 import io.openwit.model.BatchId;
@@ -20,13 +21,16 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
-final class StoragePart {
+final class StorageComponent {
     /// The streams of this process that are served at the same time: three of the handoff, and more only while batches
     /// are refused or sent again.
     private static final int MAX_STREAMS_INSIDE = 32;
 
     private final Wiring wiring;
     private final StorageNode storage;
+
+    /// Whether the gateway of this process has given the name to a batch since it started.
+    private volatile Predicate<BatchId> isOwnOrigin = _ -> false;
 
     /// Serves the streams of this process. On the threads of the requests, batches would wait behind them.
     private final ForkJoinPool streams = new ForkJoinPool(
@@ -42,7 +46,7 @@ final class StoragePart {
     /// Recovers the data of earlier runs, and opens the Flight door.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
-    static StoragePart start(Wiring wiring, Optional<Predicate<String>> tokens) throws IOException, CommandException {
+    static StorageComponent start(Wiring wiring, Optional<Predicate<String>> tokens) throws IOException, CommandException {
         HostPort bind = wiring.get(ConfigKeys.STORAGE_BIND);
         StorageConfig config = StorageConfig.of(wiring.directory().resolve("storage"), bind.host(), bind.port())
                 .withFlush(
@@ -57,31 +61,34 @@ final class StoragePart {
                 .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
         StorageNode storage = StorageNode.open(
                 config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(), wiring.virtualThreads());
-        StoragePart part = new StoragePart(wiring, storage);
+        StorageComponent component = new StorageComponent(wiring, storage);
         wiring.loops().start("storage-lander", storage.lander());
         wiring.loops().start("storage-parquet", storage.converter());
         wiring.loops().start("storage-keeper", storage.keeper());
         wiring.loops().start("storage-scrub", storage.scrub());
-        wiring.loops().start("storage-watch", part.new Watch());
+        wiring.loops().start("storage-watch", component.new Watch());
         wiring.loops().start("storage-access", new AccessWatch(wiring.clocks(), storage::checkAccess));
-        storage.startInside(part.streams);
+        storage.startInside(component.streams);
         wiring.doors().open("flight", ConfigKeys.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
-        return part;
+        return component;
     }
 
-    private StoragePart(Wiring wiring, StorageNode storage) {
+    private StorageComponent(Wiring wiring, StorageNode storage) {
         this.wiring = wiring;
         this.storage = storage;
     }
 
-    /// The way of this process's own handoff to the storage.
-    ///
-    /// @param isOwnOrigin whether the gateway of this process has given the name to a batch
-    StorageInside inside(Predicate<BatchId> isOwnOrigin) {
-        return new StorageInside(storage::connectInside, isOwnOrigin);
+    /// The connection of this process's own handoff to the storage.
+    StorageInside inside() {
+        return new StorageInside(storage::connectInside, origin -> isOwnOrigin.test(origin));
+    }
+
+    /// Tells the storage which batches come from the gateway of this process, which starts later.
+    void receiveFrom(Gateway gateway) {
+        isOwnOrigin = gateway::hasNamed;
     }
 
     /// The address of the storage, for other processes.

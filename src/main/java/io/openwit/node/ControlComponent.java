@@ -8,15 +8,15 @@ import io.openwit.model.RoutingPlan;
 import java.time.Duration;
 
 /// The control plane in this process.
-final class ControlPart {
+final class ControlComponent {
     private static final String LOOP = "control";
 
     private final Wiring wiring;
-    private final GossipPart gossip;
+    private final GossipComponent gossip;
     private final ControlPlane plane;
 
     /// @param epoch of this start of the node
-    static ControlPart start(Wiring wiring, ControlStore store, GossipPart gossip, long epoch) {
+    static ControlComponent start(Wiring wiring, ControlStore store, GossipComponent gossip, long epoch) {
         String start = wiring.get(ConfigKeys.NODE_ID_KEY) + "." + epoch + "."
                 + Integer.toHexString(wiring.random().nextInt());
         ControlPlane plane = new ControlPlane(
@@ -32,10 +32,10 @@ final class ControlPart {
                 wiring.clocks(),
                 wiring.telemetry());
         wiring.loops().start(LOOP, plane);
-        return new ControlPart(wiring, gossip, plane);
+        return new ControlComponent(wiring, gossip, plane);
     }
 
-    private ControlPart(Wiring wiring, GossipPart gossip, ControlPlane plane) {
+    private ControlComponent(Wiring wiring, GossipComponent gossip, ControlPlane plane) {
         this.wiring = wiring;
         this.gossip = gossip;
         this.plane = plane;

@@ -16,34 +16,55 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Connects the admin address to the parts of this process.
-final class AdminPart {
-    private AdminPart() {}
+/// Connects the admin port to the components of this process.
+///
+/// The gateway and Kafka start after the port has opened, so their pages can be added at any time. All other pages are
+/// added before [#server].
+final class AdminComponent {
+    private final Wiring wiring;
+    private final List<AdminApi.Letters> letters = new ArrayList<>();
+    private Optional<AdminApi.Batches> batches = Optional.empty();
+    private Optional<AdminApi.Queries> queries = Optional.empty();
+    private volatile Optional<AdminApi.Schemas> schemas = Optional.empty();
+    private volatile Optional<KafkaDoor> kafka = Optional.empty();
+
+    AdminComponent(Wiring wiring) {
+        this.wiring = wiring;
+    }
+
+    void show(StorageComponent storage) {
+        queries = Optional.of(storage.queries());
+    }
+
+    void show(IngestComponent ingest) {
+        batches = Optional.of(ingest.metadata().pages());
+        letters.add(ingest.letters());
+    }
+
+    void show(RefusedInput refused) {
+        letters.addAll(refused.letters());
+    }
+
+    void show(GatewayComponent gateway) {
+        schemas = Optional.of(new SchemaPage(gateway.gateway().schemas()));
+    }
+
+    void show(KafkaDoor door) {
+        kafka = Optional.of(door);
+    }
 
     /// @param clients empty without authentication
-    /// @param refused empty if the process has no gateway
-    /// @param parts asked again for each request, because some of them start later or come and go
-    static AdminServer server(
-            Wiring wiring,
-            Credentials credentials,
-            Optional<Tokens> clients,
-            Optional<RefusedInput> refused,
-            ClusterPart cluster,
-            ClusterPart.Parts parts)
+    AdminServer server(Credentials credentials, Optional<Tokens> clients, ClusterComponent cluster)
             throws CommandException {
-        Optional<IngestPart> ingest = Optional.ofNullable(parts.ingest().get());
-        List<AdminApi.Letters> letters = new ArrayList<>();
-        ingest.map(IngestPart::letters).ifPresent(letters::add);
-        refused.map(RefusedInput::letters).ifPresent(letters::addAll);
         Optional<Supplier<String>> operators = credentials.ofOperators();
         AdminApi api = new AdminApi(
-                () -> status(wiring, cluster),
+                () -> status(cluster.state().state()),
                 (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
-                ingest.map(part -> part.metadata().pages()),
-                Optional.ofNullable(parts.storage().get()).map(StoragePart::queries),
+                batches,
+                queries,
                 letters,
-                () -> Optional.ofNullable(parts.kafka().get()).flatMap(KafkaDoor::page),
-                () -> Optional.ofNullable(parts.gateway().get()).map(part -> new SchemaPage(part.gateway().schemas())),
+                () -> kafka.flatMap(KafkaDoor::page),
+                () -> schemas,
                 cluster.page());
         AdminConfig config = AdminConfig.of(
                         wiring.get(ConfigKeys.ADMIN_BIND),
@@ -53,8 +74,7 @@ final class AdminPart {
         return new AdminServer(config, api, wiring.telemetry(), wiring.virtualThreads());
     }
 
-    private static NodeStatus status(Wiring wiring, ClusterPart cluster) {
-        MemberState state = cluster.state();
+    private NodeStatus status(MemberState state) {
         return new NodeStatus(
                 state == MemberState.READY,
                 state.label(),

@@ -1,6 +1,7 @@
-package io.openwit.node;
+package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
+import io.openwit.cluster.Drain;
 import io.openwit.control.ControlStore;
 import io.openwit.control.Routing;
 import io.openwit.model.ClusterView;
@@ -31,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// @param view with this node in it
 /// @param store what the nodes with the same Postgres share; empty if this node has none
 /// @param wake makes the control plane of this process look for a changed drain at once
-record ClusterPage(
-        NodeId node, Supplier<ClusterView> view, DrainPart drain, Optional<ControlStore> store, Runnable wake)
+public record ClusterPage(
+        NodeId node, Supplier<ClusterView> view, Drain drain, Optional<ControlStore> store, Runnable wake)
         implements AdminApi.Cluster {
     @Override
     public Map<String, @Nullable Object> page() {

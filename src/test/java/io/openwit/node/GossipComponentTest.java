@@ -5,18 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.cluster.Drain;
+import io.openwit.cluster.OwnMember;
+import io.openwit.cluster.OwnState;
 import io.openwit.config.Config;
 import io.openwit.config.HostPort;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
-import io.openwit.model.RoutingPlan;
+import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
 import io.openwit.process.DataDirectory;
 import io.openwit.process.Loops;
 import io.openwit.process.SystemClocks;
 import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -32,17 +36,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class GossipPartTest {
+class GossipComponentTest {
     @TempDir
     private Path directory;
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final List<GossipPart> started = new ArrayList<>();
-    private volatile MemberState state = MemberState.JOINING;
+    private final List<GossipComponent> started = new ArrayList<>();
+    private final List<OwnState> states = new ArrayList<>();
 
     @AfterEach
     void stop() {
-        started.forEach(GossipPart::stop);
+        started.forEach(GossipComponent::stop);
         threads.shutdownNow();
     }
 
@@ -68,12 +72,16 @@ class GossipPartTest {
                 });
     }
 
-    private OwnMember own(Wiring wiring) {
-        return new OwnMember(wiring, () -> 1, () -> new OwnMember.Now(state, 0, RoutingPlan.NONE));
+    private OwnMember own(Wiring wiring) throws IOException {
+        Path file = wiring.directory().resolve("drain");
+        OwnState state = new OwnState(new Drain(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
+        state.setEpoch(1);
+        states.add(state);
+        return new OwnMember(wiring.config(), state, wiring.doors()::addresses, () -> 0, wiring.clocks());
     }
 
-    private HostPort join(Wiring wiring) throws CommandException {
-        started.add(GossipPart.start(wiring, own(wiring)).orElseThrow());
+    private HostPort join(Wiring wiring) throws CommandException, IOException {
+        started.add(GossipComponent.start(wiring, own(wiring)).orElseThrow());
         return HostPort.parse(wiring.doors().addresses().get("gossip"));
     }
 
@@ -108,7 +116,7 @@ class GossipPartTest {
                 assertThat(healthy(node, MemberRole.STORAGE)).isEqualTo(2);
             });
         }
-        state = MemberState.READY;
+        states.forEach(OwnState::becomeReady);
         await().untilAsserted(() -> assertThat(started.getFirst().view().alive())
                 .hasSize(3)
                 .allMatch(member -> member.state() == MemberState.READY && member.doors().containsKey("gossip")));
@@ -118,7 +126,7 @@ class GossipPartTest {
     void withoutAClusterNoPortIsOpened() throws Exception {
         Wiring wiring = wiring("n1");
 
-        assertThat(GossipPart.start(wiring, own(wiring))).isEmpty();
+        assertThat(GossipComponent.start(wiring, own(wiring))).isEmpty();
         assertThat(wiring.doors().addresses()).isEmpty();
     }
 
@@ -128,7 +136,7 @@ class GossipPartTest {
         Wiring wiring = wiring(
                 "n1", "networking.gossip.listen_addr=127.0.0.1:0", "networking.gossip.secret_file=" + secret);
 
-        assertThatThrownBy(() -> GossipPart.start(wiring, own(wiring)))
+        assertThatThrownBy(() -> GossipComponent.start(wiring, own(wiring)))
                 .isInstanceOf(CommandException.class)
                 .hasMessageContaining(secret + ":1: the secret must have at least 16 characters");
     }
@@ -139,11 +147,11 @@ class GossipPartTest {
             String listen = "networking.gossip.listen_addr=127.0.0.1:" + taken.getLocalPort();
 
             Wiring ofFirstRelease = wiring("n1", listen);
-            assertThat(GossipPart.start(ofFirstRelease, own(ofFirstRelease))).isEmpty();
+            assertThat(GossipComponent.start(ofFirstRelease, own(ofFirstRelease))).isEmpty();
             assertThat(ofFirstRelease.telemetry().alarms().standing()).containsKey("gossip-closed");
 
             Wiring later = wiring("n2", listen, "networking.gossip.secret_file=");
-            assertThatThrownBy(() -> GossipPart.start(later, own(later)))
+            assertThatThrownBy(() -> GossipComponent.start(later, own(later)))
                     .isInstanceOf(CommandException.class)
                     .hasMessageContaining("networking.gossip.listen_addr")
                     .hasMessageContaining("in use");

@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Finds another process of the cluster that runs as the same node as this one.
-final class SecondNode {
+public final class SecondNode {
     private SecondNode() {}
 
     /// Refuses the start of this process if another one runs as the same node.
@@ -23,7 +23,7 @@ final class SecondNode {
     ///
     /// @param first the view of a process that has joined without an epoch
     /// @param directory of this process
-    static void check(ClusterView first, NodeId node, Path directory) throws CommandException {
+    public static void check(ClusterView first, NodeId node, Path directory) throws CommandException {
         Optional<Member> other = running(first, node, 0);
         if (other.isPresent()) {
             throw CommandException.usage("node.id: another process runs as node " + node + ": it answers at "

@@ -1,12 +1,12 @@
-package io.openwit.node;
+package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.config.ConfigKeys;
 import io.openwit.control.ControlStore;
 import io.openwit.control.Routing;
 import io.openwit.disk.FileDisk;
 import io.openwit.model.Bell;
+import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,27 +27,19 @@ import java.util.logging.Logger;
 
 /// Whether an operator wants this node to be empty, and how far it is.
 ///
-/// Nodes that share a Postgres keep the wish there. Other nodes follow the plan of the control plane. A command at this
-/// node itself works without both. The wish is also in a file, so that a node that starts again goes on draining, and
-/// never takes work in between. Thread-safe.
-final class DrainPart implements Stepper {
-    private static final Logger LOG = Logger.getLogger(DrainPart.class.getName());
-    private static final String LOOP = "drain";
+/// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A command
+/// at this node itself works without both. The desired state is also in a file, so that a restarted node goes on
+/// draining, and never takes work in between. Thread-safe.
+public final class Drain implements Stepper {
+    private static final Logger LOG = Logger.getLogger(Drain.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /// What this node has to do with a drain.
-    ///
-    /// @param refuse told at once whether to refuse new work
-    /// @param isEmpty whether the node has nothing left at the moment
-    /// @param quiet how long it must have nothing left until it counts as empty. Clients may go on sending to a gateway
-    record Work(Consumer<Boolean> refuse, BooleanSupplier isEmpty, Duration quiet) {}
+    /// @param own whether the command came to this node itself, and Postgres or the control plane do not have it yet
+    private record DesiredState(boolean drains, boolean own) {
+        static final DesiredState NONE = new DesiredState(false, false);
 
-    /// @param own whether the wish came to this node itself, and Postgres or the control plane do not have it yet
-    private record Wish(boolean drains, boolean own) {
-        static final Wish NONE = new Wish(false, false);
-
-        static Wish parse(String text) {
-            return new Wish(text.startsWith("drain"), text.endsWith("own"));
+        static DesiredState parse(String text) {
+            return new DesiredState(text.startsWith("drain"), text.endsWith("own"));
         }
 
         @Override
@@ -55,76 +48,82 @@ final class DrainPart implements Stepper {
         }
     }
 
-    private final Wiring wiring;
-    private final Work work;
     private final NodeId node;
     private final Path file;
+    private final Duration quiet;
+    private final Clocks clocks;
+    private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
+    private final List<BooleanSupplier> conditions = new CopyOnWriteArrayList<>();
     private final Bell bell = new Bell();
-    private volatile Wish wish;
+    private volatile DesiredState desired;
     private volatile Optional<ControlStore> store = Optional.empty();
     private volatile Supplier<ClusterView> view = () -> new ClusterView(List.of());
 
     /// Since when the node has had nothing left. Written by the loop; -1 while it has something left.
     private volatile long emptySince = -1;
 
-    /// Reads the file, and refuses new work at once if the node drained at its last stop.
-    static DrainPart open(Wiring wiring, Work work) throws IOException {
-        Path file = wiring.directory().resolve("drain");
-        Wish wish = Files.exists(file) ? Wish.parse(Files.readString(file).strip()) : Wish.NONE;
-        DrainPart part = new DrainPart(wiring, work, file, wish);
-        if (wish.drains()) {
+    /// Reads whether the node drained at its last stop.
+    ///
+    /// @param quiet how long the node must have no work until it counts as empty, because clients may go on sending
+    public Drain(NodeId node, Path file, Duration quiet, Clocks clocks) throws IOException {
+        this.node = node;
+        this.file = file;
+        this.quiet = quiet;
+        this.clocks = clocks;
+        desired = Files.exists(file) ? DesiredState.parse(Files.readString(file).strip()) : DesiredState.NONE;
+        if (desired.drains()) {
             LOG.warning("the node goes on draining, and takes no new work until `openwit undrain`");
         }
-        return part;
     }
 
-    private DrainPart(Wiring wiring, Work work, Path file, Wish wish) {
-        this.wiring = wiring;
-        this.work = work;
-        this.file = file;
-        this.wish = wish;
-        node = wiring.get(ConfigKeys.NODE_ID_KEY);
+    /// Adds a listener that is told at once whether to refuse new work. Listeners are called in the order of adding.
+    public void onChange(Consumer<Boolean> listener) {
+        listeners.add(listener);
     }
 
-    /// Follows the wishes that come to other nodes.
+    /// Adds a condition that must hold for the node to count as empty.
+    public void waitFor(BooleanSupplier isEmpty) {
+        conditions.add(isEmpty);
+    }
+
+    /// Lets [#step] follow the commands that other nodes get. Tells the listeners if the node drained at its last stop.
     ///
     /// @param shared of the nodes that share a Postgres; empty if this node does not
-    void follow(Optional<ControlStore> shared, Supplier<ClusterView> seen) {
+    public void follow(Optional<ControlStore> shared, Supplier<ClusterView> seen) {
         store = shared;
         view = seen;
         if (drains()) {
-            work.refuse().accept(true);
+            tell(true);
         }
-        wiring.loops().start(LOOP, this);
     }
 
     /// Carries out a command at this node.
     ///
     /// @throws IllegalArgumentException only another node can carry it out; the message says which
     /// @throws IOException the file cannot be written; nothing has changed
-    synchronized void command(boolean drains) throws IOException {
+    public synchronized void command(boolean drains) throws IOException {
         if (!drains && store.isEmpty() && isPlanned().orElse(false)) {
             throw new IllegalArgumentException("the control plane drains " + node + ": call `openwit undrain " + node
                     + "` with --url of a control node or an ingest node");
         }
-        change(wish, new Wish(drains, drains || store.isPresent()));
+        change(desired, new DesiredState(drains, drains || store.isPresent()));
         bell.ring();
     }
 
-    boolean drains() {
-        return wish.drains();
+    public boolean drains() {
+        return desired.drains();
     }
 
     /// Whether the node drains and has nothing left.
-    boolean isEmpty() {
+    public boolean isEmpty() {
         long since = emptySince;
-        return drains() && since != -1 && wiring.clocks().monotonicNanos() - since >= work.quiet().toNanos();
+        return drains() && since != -1 && clocks.monotonicNanos() - since >= quiet.toNanos();
     }
 
     @Override
     public boolean step() {
-        Wish before = wish;
-        Wish now = store.isPresent() ? shared(before, store.get()) : planned(before);
+        DesiredState before = desired;
+        DesiredState now = store.isPresent() ? shared(before, store.get()) : planned(before);
         if (!now.equals(before)) {
             try {
                 change(before, now);
@@ -132,31 +131,31 @@ final class DrainPart implements Stepper {
                 LOG.log(Level.WARNING, "the node cannot note whether it drains, and tries again: " + e.getMessage());
             }
         }
-        if (!wish.drains() || !work.isEmpty().getAsBoolean()) {
+        if (!desired.drains() || !conditions.stream().allMatch(BooleanSupplier::getAsBoolean)) {
             emptySince = -1;
         } else if (emptySince == -1) {
-            emptySince = wiring.clocks().monotonicNanos();
+            emptySince = clocks.monotonicNanos();
         }
         return false;
     }
 
-    private Wish shared(Wish before, ControlStore shared) {
+    private DesiredState shared(DesiredState before, ControlStore shared) {
         try {
             if (before.own()) {
                 shared.drain(node, before.drains());
-                return new Wish(before.drains(), false);
+                return new DesiredState(before.drains(), false);
             }
-            return new Wish(shared.drains().contains(node), false);
+            return new DesiredState(shared.drains().contains(node), false);
         } catch (IOException e) {
             LOG.log(Level.FINE, "Postgres does not say whether the node drains, so nothing changes", e);
             return before;
         }
     }
 
-    private Wish planned(Wish before) {
+    private DesiredState planned(DesiredState before) {
         return isPlanned()
                 .filter(isIn -> isIn || !before.own())
-                .map(isIn -> new Wish(isIn, false))
+                .map(isIn -> new DesiredState(isIn, false))
                 .orElse(before);
     }
 
@@ -168,24 +167,24 @@ final class DrainPart implements Stepper {
     }
 
     /// Does nothing if a command came in between.
-    private synchronized void change(Wish before, Wish now) throws IOException {
-        if (wish != before) {
+    private synchronized void change(DesiredState before, DesiredState now) throws IOException {
+        if (desired != before) {
             return;
         }
         new FileDisk().replace(file, ByteBuffer.wrap(now.toString().getBytes(UTF_8)));
-        wish = now;
+        desired = now;
         if (now.drains() != before.drains()) {
             LOG.info(now.drains() ? "the node drains, and takes no new work" : "the node takes work again");
-            work.refuse().accept(now.drains());
+            tell(now.drains());
         }
+    }
+
+    private void tell(boolean drains) {
+        listeners.forEach(listener -> listener.accept(drains));
     }
 
     @Override
     public void awaitWork(long maxNanos) {
         bell.await(INTERVAL.toNanos());
-    }
-
-    void stop() {
-        wiring.loops().stop(LOOP, wiring.stopTimeout());
     }
 }

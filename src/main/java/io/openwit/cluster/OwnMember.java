@@ -1,0 +1,124 @@
+package io.openwit.cluster;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.HostPort;
+import io.openwit.config.Role;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.GossipRules;
+import io.openwit.control.Thresholds;
+import io.openwit.control.gossip.Membership;
+import io.openwit.model.Clocks;
+import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.Member;
+import io.openwit.model.MemberRole;
+import io.openwit.model.MemberState;
+import io.openwit.model.RoutingPlan;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
+
+/// What this process says about itself to the other members of the cluster. Thread-safe.
+public final class OwnMember {
+    private final Config config;
+    private final OwnState own;
+    private final Supplier<Map<String, String>> openDoors;
+    private final DoubleSupplier usedShare;
+    private final Clocks clocks;
+
+    /// Guarded by `this`.
+    private boolean isFull;
+
+    /// @param openDoors maps the name of each open door to its HOST:PORT
+    /// @param usedShare how much of the fullest buffer is in use, 0 to 1
+    public OwnMember(
+            Config config,
+            OwnState own,
+            Supplier<Map<String, String>> openDoors,
+            DoubleSupplier usedShare,
+            Clocks clocks) {
+        this.config = config;
+        this.own = own;
+        this.openDoors = openDoors;
+        this.usedShare = usedShare;
+        this.clocks = clocks;
+    }
+
+    /// This node before it has a door.
+    public Member joining() {
+        return member(Map.of(), MemberState.JOINING, 0, 0, RoutingPlan.NONE);
+    }
+
+    public Member now() {
+        Map<String, String> doors = new HashMap<>();
+        openDoors.get().forEach((name, address) -> doors.put(name, reachable(HostPort.parse(address))));
+        MemberState state = own.state();
+        return member(doors, state, capacity(), rounded(own.waiting(state), state), own.plan());
+    }
+
+    /// The cluster of a node that belongs to none.
+    public ClusterView alone() {
+        return new ClusterView(List.of(new Sighting(now(), true, clocks.wallNanos())));
+    }
+
+    private Member member(Map<String, String> doors, MemberState state, int capacity, int waiting, RoutingPlan plan) {
+        return new Member(
+                config.get(ConfigKeys.NODE_ID_KEY), own.epoch(), roles(), doors, state, capacity, waiting, plan,
+                Membership.PROTOCOL, version());
+    }
+
+    public Set<MemberRole> roles() {
+        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Set<MemberRole> roles = switch (role) {
+            case STANDALONE -> EnumSet.of(MemberRole.GATEWAY, MemberRole.INGEST, MemberRole.STORAGE);
+            case GATEWAY -> EnumSet.of(MemberRole.GATEWAY);
+            case INGEST -> EnumSet.of(MemberRole.INGEST);
+            case STORAGE -> EnumSet.of(MemberRole.STORAGE);
+            case CONTROL -> EnumSet.of(MemberRole.CONTROL);
+        };
+        if (!FlightEndpoints.isStorageInside(config)) {
+            roles.remove(MemberRole.STORAGE);
+        }
+        if (GossipRules.canLead(config)) {
+            roles.add(MemberRole.CONTROL);
+        }
+        return roles;
+    }
+
+    private static String version() {
+        String version = OwnMember.class.getPackage().getImplementationVersion();
+        return version == null ? "unreleased" : version;
+    }
+
+    /// A door on loopback stays there. The others are reached at the advertised host.
+    private String reachable(HostPort door) {
+        boolean isElsewhere = config.get(ConfigKeys.ADVERTISE).isPresent() && !HostPort.isLoopback(door.host());
+        return (isElsewhere
+                        ? new HostPort(GossipRules.advertised(config, door).host(), door.port())
+                        : door)
+                .toString();
+    }
+
+    /// The free share of the fullest buffer, in steps of 5, so that it is not announced all the time. A full node says 0.
+    private synchronized int capacity() {
+        int usedPercent = Math.clamp((long) Math.floor(usedShare.getAsDouble() * 20) * 5, 0, Member.IDLE);
+        isFull = Thresholds.OWN.isFull(usedPercent, 0, isFull);
+        return isFull ? 0 : Member.IDLE - usedPercent;
+    }
+
+    /// Keeps only the first digit, and nothing below 10, so that the number is not announced all the time. A node that
+    /// still drains never says 0.
+    private static int rounded(int waiting, MemberState state) {
+        int unit = 10;
+        while (waiting / unit >= 10) {
+            unit *= 10;
+        }
+        int rounded = waiting / unit * unit;
+        return rounded == 0 && waiting > 0 && state == MemberState.DRAINING ? 1 : rounded;
+    }
+}

@@ -1,0 +1,11 @@
+/// One node's side of the cluster: routing, drain and fencing. The classes create no threads and open no connections,
+/// so tests run them without a process.
+///
+/// - Routing: [ClusterRoutes] keeps a gateway's routes up to date.
+/// - Drain: [Drain] follows the operator's commands. [OwnState] and [OwnMember] say what the node announces.
+/// - Fencing: [StartEpoch] finds the epoch of a start, and [SecondNode] refuses a second process of a node.
+///   [SuccessorWatch] and [Replacement] end the work of a process that a later start has replaced.
+@NullMarked
+package io.openwit.cluster;
+
+import org.jspecify.annotations.NullMarked;

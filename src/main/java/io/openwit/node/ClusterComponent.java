@@ -1,0 +1,149 @@
+package io.openwit.node;
+
+import io.openwit.admin.AdminApi;
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.cluster.Drain;
+import io.openwit.cluster.OwnMember;
+import io.openwit.cluster.OwnState;
+import io.openwit.cluster.SecondNode;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.GossipRules;
+import io.openwit.control.ControlStore;
+import io.openwit.model.ClusterView;
+import io.openwit.process.CommandException;
+import io.openwit.telemetry.Metrics;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// This process in its cluster: gossip, the drain, and the control plane if this node can lead it. A node that belongs
+/// to no cluster sees only itself, and can be drained as well.
+final class ClusterComponent {
+    private static final String DRAIN_LOOP = "drain";
+
+    /// How long no request may come to a draining gateway until it counts as empty.
+    private static final Duration GATEWAY_QUIET = Duration.ofSeconds(5);
+
+    private final Wiring wiring;
+    private final Drain drain;
+    private final OwnState state;
+    private final Optional<GossipComponent> gossip;
+    private final Supplier<ClusterView> view;
+
+    /// What the nodes with the same Postgres share. Set by [#follow].
+    private Optional<ControlStore> store = Optional.empty();
+
+    private volatile Runnable wakeControl = () -> {};
+
+    /// Joins the cluster without an epoch, so that this process replaces no other one yet.
+    ClusterComponent(Wiring wiring) throws CommandException, IOException {
+        this.wiring = wiring;
+        drain = new Drain(
+                wiring.get(ConfigKeys.NODE_ID_KEY),
+                wiring.directory().resolve("drain"),
+                wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
+                wiring.clocks());
+        state = new OwnState(drain);
+        OwnMember own = new OwnMember(
+                wiring.config(), state, wiring.doors()::addresses, () -> usedShare(wiring), wiring.clocks());
+        gossip = GossipComponent.start(wiring, own);
+        view = gossip.isPresent() ? gossip.get()::view : own::alone;
+    }
+
+    /// How much of the fullest buffer is in use, 0 to 1.
+    private static double usedShare(Wiring wiring) {
+        Metrics metrics = wiring.telemetry().metrics();
+        double used = 0;
+        if (wiring.role().hasGateway()) {
+            double limit = metrics.memoryPermitsBytes.labelValues("limit").get();
+            used = limit == 0 ? 0 : metrics.memoryPermitsBytes.labelValues("used").get() / limit;
+        }
+        if (wiring.role().hasIngest()) {
+            used = Math.max(used, metrics.walQueueBytes.get() / IngestComponent.MAX_QUEUE_BYTES);
+        }
+        return used;
+    }
+
+    Drain drain() {
+        return drain;
+    }
+
+    OwnState state() {
+        return state;
+    }
+
+    /// What gossip knows; empty if this node belongs to no cluster.
+    Optional<Supplier<ClusterView>> members() {
+        return gossip.map(_ -> view);
+    }
+
+    /// @throws CommandException another process runs as the same node
+    void refuseSecondNode() throws CommandException, InterruptedException {
+        if (gossip.isPresent()) {
+            SecondNode.check(gossip.get().firstView(), wiring.get(ConfigKeys.NODE_ID_KEY), wiring.directory().path());
+        }
+    }
+
+    /// Takes the place of earlier starts of this node in the cluster.
+    void announceEpoch(long epoch) {
+        state.setEpoch(epoch);
+        announce();
+    }
+
+    /// Follows the drain commands of operators. Refuses new work at once if the node drained at its last stop. Call
+    /// this after the ingest node has started, and before any door opens.
+    ///
+    /// A gateway goes on answering while it drains, because clients may know no other one. It only says that it is not
+    /// ready, so that load balancers leave it out.
+    ///
+    /// @param postgres empty if this process uses none
+    void follow(Optional<MetadataComponent> postgres) {
+        if (gossip.isPresent() && GossipRules.sharesPostgres(wiring.config())) {
+            store = postgres.map(MetadataComponent::control);
+        }
+        drain.onChange(_ -> {
+            state.publishReadiness();
+            announce();
+        });
+        drain.follow(store, view);
+        wiring.loops().start(DRAIN_LOOP, drain);
+    }
+
+    void stopFollowing() {
+        wiring.loops().stop(DRAIN_LOOP, wiring.stopTimeout());
+    }
+
+    /// Whether this node can lead the control plane. Call this after [#follow].
+    boolean canLead() {
+        return store.isPresent() && GossipRules.canLead(wiring.config());
+    }
+
+    /// Takes part in the control plane. Call this only if [#canLead].
+    ControlComponent startControl() {
+        ControlComponent control = ControlComponent.start(wiring, store.orElseThrow(), gossip.orElseThrow(), state.epoch());
+        state.announcePlan(control::plan);
+        wakeControl = control::wake;
+        return control;
+    }
+
+    /// The page for the admin port. Call this after [#follow].
+    AdminApi.Cluster page() {
+        return new ClusterPage(wiring.get(ConfigKeys.NODE_ID_KEY), view, drain, store, () -> wakeControl.run());
+    }
+
+    /// Tells the clients and the other members that this process is about to stop.
+    void announceStop() {
+        state.leave();
+        announce();
+    }
+
+    private void announce() {
+        gossip.ifPresent(GossipComponent::announce);
+    }
+
+    /// Leaves the cluster.
+    void stop() {
+        gossip.ifPresent(GossipComponent::stop);
+    }
+}

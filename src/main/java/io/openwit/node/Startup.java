@@ -1,0 +1,264 @@
+package io.openwit.node;
+
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.api.Credentials;
+import io.openwit.admin.api.RefusedInput;
+import io.openwit.cluster.Drain;
+import io.openwit.cluster.StartEpoch;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.gateway.Quota;
+import io.openwit.gateway.Tokens;
+import io.openwit.handoff.Destination;
+import io.openwit.model.TenantId;
+import io.openwit.process.CommandException;
+import io.openwit.process.StopSteps;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// Starts the components of a node, with one method for each role. Each step adds the step that stops it, so a node
+/// stops in reverse order, also after a start that has failed halfway. Used once, by one thread.
+final class Startup {
+    private final Wiring wiring;
+    private final StopSteps goodbyes;
+    private final StopSteps stops;
+    private final Credentials credentials;
+    private final Optional<Tokens> clients;
+    private final Supplier<Map<TenantId, Quota>> quotas;
+    private final Predicate<String> gateways;
+    private final AdminComponent admin;
+    private LongSupplier followerLag = () -> 0;
+
+    /// Reads the tokens files.
+    ///
+    /// @param goodbyes run before all of `stops`, and announce the stop
+    Startup(Wiring wiring, StopSteps goodbyes, StopSteps stops) throws CommandException {
+        this.wiring = wiring;
+        this.goodbyes = goodbyes;
+        this.stops = stops;
+        credentials = new Credentials(
+                wiring.config(),
+                wiring.directory().path(),
+                wiring.clocks(),
+                wiring.random(),
+                wiring.telemetry(),
+                wiring.loops());
+        clients = credentials.ofClients();
+        quotas = credentials.quotas();
+        gateways = credentials.ofGateways();
+        admin = new AdminComponent(wiring);
+    }
+
+    /// Returns when the node is ready.
+    void run() throws CommandException, IOException, InterruptedException {
+        ClusterComponent cluster = switch (wiring.role()) {
+            case STANDALONE -> standaloneNode();
+            case GATEWAY -> gatewayNode();
+            case INGEST -> ingestNode();
+            case STORAGE -> storageNode();
+            case CONTROL -> controlNode();
+        };
+        cluster.state().becomeReady();
+    }
+
+    /// Gives the bytes of the WAL that the slowest follower has not processed yet; 0 if there is no WAL.
+    LongSupplier followerLag() {
+        return followerLag;
+    }
+
+    private ClusterComponent standaloneNode() throws CommandException, IOException, InterruptedException {
+        MetadataStart metadata = beginMetadata();
+        ClusterComponent cluster = joinCluster();
+        Optional<StorageComponent> storage = Optional.empty();
+        if (FlightEndpoints.isStorageInside(wiring.config())) {
+            Optional<String> ownToken = credentials.drawOwn();
+            storage = Optional.of(startStorage(ownToken));
+            if (ownToken.isPresent()) {
+                credentials.writeOwn(ownToken.get());
+            }
+        }
+        IngestComponent ingest = startIngest(cluster, metadata, storage);
+        RefusedInput refused = openRefusedInput();
+        openAdmin(cluster);
+        stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
+        GatewayComponent gateway = GatewayComponent.direct(wiring, clients, quotas, refused, ingest.node());
+        register(gateway, cluster, refused);
+        storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
+        openBulkDoor(ingest);
+        Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
+        ingest.replacePredecessor();
+        if (cluster.canLead()) {
+            startControl(cluster);
+        }
+        watchForSuccessor(cluster, ingest, kafka);
+        return cluster;
+    }
+
+    private ClusterComponent gatewayNode() throws CommandException, IOException, InterruptedException {
+        ClusterComponent cluster = joinCluster();
+        announceEpochOfClock(cluster);
+        followDrain(cluster, Optional.empty());
+        RefusedInput refused = openRefusedInput();
+        openAdmin(cluster);
+        stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
+        GatewayComponent gateway = GatewayComponent.remote(wiring, clients, quotas, refused, cluster.members());
+        register(gateway, cluster, refused);
+        cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
+        openClientDoors(cluster, gateway, refused);
+        return cluster;
+    }
+
+    private ClusterComponent ingestNode() throws CommandException, IOException, InterruptedException {
+        MetadataStart metadata = beginMetadata();
+        ClusterComponent cluster = joinCluster();
+        IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
+        openAdmin(cluster);
+        openBulkDoor(ingest);
+        ingest.replacePredecessor();
+        watchForSuccessor(cluster, ingest, Optional.empty());
+        return cluster;
+    }
+
+    private ClusterComponent storageNode() throws CommandException, IOException, InterruptedException {
+        ClusterComponent cluster = joinCluster();
+        startStorage(Optional.empty());
+        announceEpochOfClock(cluster);
+        followDrain(cluster, Optional.empty());
+        openAdmin(cluster);
+        return cluster;
+    }
+
+    private ClusterComponent controlNode() throws CommandException, IOException, InterruptedException {
+        MetadataStart metadata = beginMetadata();
+        ClusterComponent cluster = joinCluster();
+        announceEpochOfClock(cluster);
+        followDrain(cluster, Optional.of(metadata.await()));
+        openAdmin(cluster);
+        if (cluster.canLead()) {
+            // The admin port is open meanwhile, and shows the alarm.
+            metadata.await().awaitPostgres();
+            startControl(cluster);
+        }
+        return cluster;
+    }
+
+    private MetadataStart beginMetadata() throws IOException {
+        MetadataStart metadata = MetadataStart.begin(wiring);
+        stops.add("metadata", metadata::stop);
+        return metadata;
+    }
+
+    private ClusterComponent joinCluster() throws CommandException, IOException {
+        ClusterComponent cluster = new ClusterComponent(wiring);
+        goodbyes.add("cluster", cluster::announceStop);
+        stops.add("cluster", cluster::stop);
+        return cluster;
+    }
+
+    /// A node without a WAL takes its epoch from the clock.
+    private void announceEpochOfClock(ClusterComponent cluster) throws CommandException, InterruptedException {
+        cluster.refuseSecondNode();
+        cluster.announceEpoch(StartEpoch.ofClock(wiring.clocks()));
+    }
+
+    /// @param ownToken operators restore batches to the storage of this process with it
+    private StorageComponent startStorage(Optional<String> ownToken) throws CommandException, IOException {
+        StorageComponent storage = StorageComponent.start(wiring, credentials.ofSenders(ownToken));
+        stops.add("storage", storage::stop);
+        admin.show(storage);
+        return storage;
+    }
+
+    /// @param storage empty if batches go to the configured endpoints
+    private IngestComponent startIngest(ClusterComponent cluster, MetadataStart metadata, Optional<StorageComponent> storage)
+            throws CommandException, IOException, InterruptedException {
+        cluster.refuseSecondNode();
+        HandoffComponent.Target target = new HandoffComponent.Target(
+                storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
+                        .orElseGet(() -> FlightEndpoints.of(wiring.config())),
+                wiring.get(ConfigKeys.FLIGHT_TOKEN_FILE),
+                storage.map(StorageComponent::inside));
+        IngestComponent ingest = IngestComponent.start(wiring, metadata.await(), target, gateways);
+        stops.add("ingest node", ingest::stop);
+        followerLag = ingest::lagBytes;
+        admin.show(ingest);
+        cluster.state().countWaiting(ingest.node()::waiting);
+        cluster.drain().onChange(ingest.node()::drain);
+        cluster.drain().waitFor(ingest::isEmpty);
+        cluster.announceEpoch(ingest.node().epoch());
+        followDrain(cluster, Optional.of(ingest.metadata()));
+        return ingest;
+    }
+
+    private void followDrain(ClusterComponent cluster, Optional<MetadataComponent> postgres) {
+        cluster.follow(postgres);
+        stops.add("drain", cluster::stopFollowing);
+    }
+
+    private RefusedInput openRefusedInput() throws IOException {
+        RefusedInput refused = new RefusedInput(
+                wiring.config(), wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.loops());
+        admin.show(refused);
+        return refused;
+    }
+
+    /// The admin port opens before the gateway, which may have to report that it waits for its ingest nodes. It closes
+    /// after the gateway, so that an operator can watch the last requests.
+    private void openAdmin(ClusterComponent cluster) throws CommandException {
+        AdminServer server = admin.server(credentials, clients, cluster);
+        stops.add("admin address", server::close);
+        String host = wiring.get(ConfigKeys.ADMIN_BIND);
+        wiring.doors().open("admin", ConfigKeys.ADMIN_PORT, host, wiring.get(ConfigKeys.ADMIN_PORT), () -> {
+            server.start();
+            return server.port();
+        });
+    }
+
+    private void register(GatewayComponent gateway, ClusterComponent cluster, RefusedInput refused) {
+        stops.add("gateway", gateway::stop);
+        refused.redriveThrough(gateway.gateway());
+        admin.show(gateway);
+        cluster.state().countWaiting(gateway.gateway()::waiting);
+        cluster.state().onReadiness(gateway::ready);
+    }
+
+    private void openBulkDoor(IngestComponent ingest) throws CommandException {
+        ingest.openDoor();
+        stops.add("bulk door", ingest::closeDoor);
+    }
+
+    /// @return empty if this node reads no Kafka
+    private Optional<KafkaDoor> openClientDoors(ClusterComponent cluster, GatewayComponent gateway, RefusedInput refused)
+            throws CommandException {
+        gateway.openDoors();
+        if (!wiring.get(ConfigKeys.KAFKA_ENABLED)) {
+            return Optional.empty();
+        }
+        Drain drain = cluster.drain();
+        KafkaDoor door = new KafkaDoor(() -> new KafkaComponent(wiring, gateway.gateway(), refused.records()), drain.drains());
+        stops.add("kafka", door::stop);
+        admin.show(door);
+        drain.onChange(door::drain);
+        // An operator may have changed the drain meanwhile.
+        door.drain(drain.drains());
+        return Optional.of(door);
+    }
+
+    private void startControl(ClusterComponent cluster) {
+        stops.add("control plane", cluster.startControl()::stop);
+    }
+
+    private void watchForSuccessor(ClusterComponent cluster, IngestComponent ingest, Optional<KafkaDoor> kafka) {
+        ingest.watchForSuccessor(cluster.members(), () -> {
+            cluster.state().leave();
+            // The partitions go to other members of the group. Here their records would wait for ever.
+            kafka.ifPresent(door -> wiring.virtualThreads().execute(door::stop));
+        });
+        stops.add("successor", ingest::stopWatchingForSuccessor);
+    }
+}

@@ -1,0 +1,175 @@
+package io.openwit.cluster;
+
+import static io.openwit.cluster.Sightings.ingest;
+import static io.openwit.cluster.Sightings.leader;
+import static io.openwit.cluster.Sightings.silent;
+import static io.openwit.cluster.Sightings.view;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.config.HostPort;
+import io.openwit.gateway.Route;
+import io.openwit.model.Batch;
+import io.openwit.model.BatchConsumer;
+import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.FingerprintKey;
+import io.openwit.model.MemberState;
+import io.openwit.model.NodeId;
+import io.openwit.model.Outcome;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import io.openwit.wal.ManualClocks;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class ClusterRoutesTest {
+    private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
+    private final Map<String, FakeConnection> connections = new HashMap<>();
+    private ClusterView cluster = view();
+    private final ClusterRoutes routes = new ClusterRoutes(this::connect, () -> cluster, telemetry);
+
+    @Test
+    void gatewayHasNoRoutesUntilAnIngestNodeIsReady() {
+        see(leader(), ingest("n1", 1, "n1:50051", MemberState.JOINING));
+        assertThat(routes.current()).isNull();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+
+        see(leader(), ingest("n1"));
+
+        assertThat(routed()).containsExactly("n1");
+        assertThat(connections).containsOnlyKeys("n1:50051");
+    }
+
+    @Test
+    void fingerprintKeyComesFromTheFirstNodeThatTellsIt() {
+        see(ingest("n1"), ingest("n2"));
+        assertThat(routes.key()).isNull();
+
+        connection("n2").key = Optional.of(new FingerprintKey(1, 2));
+        routes.step();
+        connection("n1").key = Optional.of(new FingerprintKey(3, 4));
+        routes.step();
+
+        assertThat(routes.key()).isEqualTo(new FingerprintKey(1, 2));
+    }
+
+    @Test
+    void silentNodeLosesItsRouteAndItsBatchesAreAbandonedOnce() {
+        see(ingest("n1"), ingest("n2"));
+
+        see(silent(ingest("n1")), ingest("n2"));
+        routes.step();
+
+        assertThat(routed()).containsExactly("n2");
+        assertThat(connection("n1").abandoned).isEqualTo(1);
+        assertThat(connection("n1").isClosed).isFalse();
+        assertThat(telemetry.metrics().routingChanges.get()).isEqualTo(1);
+    }
+
+    @Test
+    void failingAndDrainingNodesGetNoRowsUntilTheyRecover() {
+        see(ingest("n1"), ingest("n2"), ingest("n3"));
+
+        connection("n1").isFailing = true;
+        see(leader(new NodeId("n2")), ingest("n1"), ingest("n2"), ingest("n3"));
+        assertThat(routed()).containsExactly("n3");
+
+        connection("n1").isFailing = false;
+        see(leader(), ingest("n1"), ingest("n2"), ingest("n3"));
+        assertThat(routed()).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void nodeAtANewAddressGetsANewConnection() {
+        see(ingest("n1"));
+
+        see(ingest("n1", 2, "elsewhere:50051", MemberState.READY));
+
+        assertThat(connection("n1").isClosed).isTrue();
+        assertThat(routes.current().nodes()).containsExactly(new Route("n1", connection("elsewhere").consumer()));
+    }
+
+    @Test
+    void lastNodeKeepsItsRouteAndConnectionUntilAnotherOneIsReady() {
+        Sighting stopped = silent(ingest("n1", 1, "n1:50051", MemberState.LEAVING));
+        see(ingest("n1"));
+
+        see(stopped);
+        assertThat(routed()).containsExactly("n1");
+        assertThat(connection("n1").isClosed).isFalse();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys(Alarm.NO_FREE_INGEST_NODE.label());
+
+        see(stopped, ingest("n2"));
+        routes.step();
+        assertThat(routed()).containsExactly("n2");
+        assertThat(connection("n1").isClosed).isTrue();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void memberWithAMalformedAddressIsIgnored() {
+        see(ingest("n1", 1, "no-port", MemberState.READY), ingest("n2"));
+
+        assertThat(routed()).containsExactly("n2");
+    }
+
+    private void see(Sighting... members) {
+        cluster = view(members);
+        routes.step();
+    }
+
+    private List<String> routed() {
+        return routes.current().table().nodes();
+    }
+
+    private FakeConnection connection(String host) {
+        return connections.get(host + ":50051");
+    }
+
+    private FakeConnection connect(HostPort address, NodeId expected) {
+        FakeConnection connection = new FakeConnection();
+        assertThat(connections.put(address.toString(), connection)).as("second connection to " + expected).isNull();
+        return connection;
+    }
+
+    private static final class FakeConnection implements ClusterRoutes.Connection, BatchConsumer {
+        Optional<FingerprintKey> key = Optional.empty();
+        boolean isFailing;
+        boolean isClosed;
+        int abandoned;
+
+        @Override
+        public BatchConsumer consumer() {
+            return this;
+        }
+
+        @Override
+        public Outcome consume(Batch batch) {
+            throw new AssertionError("routing sends no batch");
+        }
+
+        @Override
+        public boolean isFailing() {
+            return isFailing;
+        }
+
+        @Override
+        public Optional<FingerprintKey> fingerprintKey() {
+            return key;
+        }
+
+        @Override
+        public void abandon(String why) {
+            abandoned++;
+        }
+
+        @Override
+        public void close() {
+            isClosed = true;
+        }
+    }
+}

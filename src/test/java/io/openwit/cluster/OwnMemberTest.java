@@ -1,0 +1,77 @@
+package io.openwit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.config.Config;
+import io.openwit.config.rules.ConfigRules;
+import io.openwit.model.MemberState;
+import io.openwit.model.NodeId;
+import io.openwit.wal.ManualClocks;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OwnMemberTest {
+    private final Drain drain;
+    private final OwnState state;
+    private final OwnMember member;
+    private double usedShare;
+
+    OwnMemberTest(@TempDir Path directory) throws Exception {
+        ManualClocks clocks = new ManualClocks();
+        Config config = ConfigRules.read(Optional.empty(), List.of(), Optional.empty(), _ -> null);
+        drain = new Drain(new NodeId("n1"), directory.resolve("drain"), Duration.ZERO, clocks);
+        state = new OwnState(drain);
+        member = new OwnMember(config, state, Map::of, () -> usedShare, clocks);
+    }
+
+    @Test
+    void aFullNodeHasRoomOnlyWhenHalfOfItIsFree() {
+        assertThat(IntStream.of(100, 20, 10, 20, 40, 50, 20, 0, 40).map(this::announcedCapacity))
+                .containsExactly(100, 20, 0, 0, 0, 50, 20, 0, 0);
+    }
+
+    @Test
+    void nodeAnnouncesItsLongestQueueWithOneDigit() {
+        state.countWaiting(() -> 17);
+        state.countWaiting(() -> 4_321);
+
+        assertThat(member.now().waiting()).isEqualTo(4_000);
+    }
+
+    @Test
+    void drainingNodeAnnouncesWaitingWorkUntilItIsEmpty() throws IOException {
+        state.becomeReady();
+
+        drain.command(true);
+        assertThat(member.now().state()).isEqualTo(MemberState.DRAINING);
+        assertThat(member.now().waiting()).isEqualTo(1);
+
+        drain.step();
+        assertThat(member.now().waiting()).isZero();
+    }
+
+    @Test
+    void processThatWasReplacedDuringItsStartNeverBecomesReady() {
+        List<Boolean> readiness = new ArrayList<>();
+        state.onReadiness(readiness::add);
+
+        state.leave();
+        state.becomeReady();
+
+        assertThat(member.now().state()).isEqualTo(MemberState.LEAVING);
+        assertThat(readiness).containsExactly(false);
+    }
+
+    private int announcedCapacity(int freePercent) {
+        usedShare = (100 - freePercent) / 100.0;
+        return member.now().capacity();
+    }
+}

@@ -1,0 +1,47 @@
+package io.openwit.cluster;
+
+import io.openwit.control.Routing;
+import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.Member;
+import io.openwit.model.MemberRole;
+import io.openwit.model.MemberState;
+import io.openwit.model.NodeId;
+import io.openwit.model.RoutingPlan;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Builds the members of a cluster as gossip would show them.
+final class Sightings {
+    private Sightings() {}
+
+    static ClusterView view(Sighting... members) {
+        return new ClusterView(List.of(members));
+    }
+
+    /// A living ingest node with epoch 1 that takes work.
+    static Sighting ingest(String node) {
+        return ingest(node, 1, node + ":50051", MemberState.READY);
+    }
+
+    static Sighting ingest(String node, long epoch, String bulk, MemberState state) {
+        return alive(node, epoch, MemberRole.INGEST, Map.of(Routing.DOOR, bulk), state, RoutingPlan.NONE);
+    }
+
+    /// A leading control node whose plan drains these nodes.
+    static Sighting leader(NodeId... draining) {
+        RoutingPlan plan = new RoutingPlan(1, 1, Set.of(draining), Set.of());
+        return alive("c1", 1, MemberRole.CONTROL, Map.of(), MemberState.READY, plan);
+    }
+
+    static Sighting silent(Sighting member) {
+        return new Sighting(member.member(), false, 0);
+    }
+
+    private static Sighting alive(
+            String node, long epoch, MemberRole role, Map<String, String> doors, MemberState state, RoutingPlan plan) {
+        Member member = new Member(new NodeId(node), epoch, Set.of(role), doors, state, Member.IDLE, 0, plan, 1, "test");
+        return new Sighting(member, true, 0);
+    }
+}
