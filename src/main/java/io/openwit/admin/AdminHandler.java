@@ -21,15 +21,16 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -49,13 +50,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     static final String DOOR = "admin";
 
     private static final String BEARER = "Bearer ";
-    private static final String BATCHES = "/api/batches/";
     private static final String NO_METADATA = "this node keeps no metadata of batches: ask an ingest node";
-    private static final String LETTERS = "/api/deadletters";
-    private static final String REDRIVE = LETTERS + "/redrive";
-    private static final String SET_ASIDE = LETTERS + "/set-aside";
-    private static final Set<String> POSTED =
-            Set.of("/api/query", REDRIVE, SET_ASIDE, ClusterPaths.DRAIN, ClusterPaths.UNDRAIN);
 
     private final AdminConfig config;
     private final AdminApi api;
@@ -85,7 +80,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     private void serve(Request request, Response response, Callback callback) {
         String path = Request.getPathInContext(request);
         // Metrics and health have their own limit, so that monitoring works however many other requests are in flight.
-        Semaphore its = path.equals("/metrics") || path.startsWith("/health/") ? watchers : slots;
+        Semaphore its = path.equals(AdminPath.METRICS.path()) || path.startsWith("/health/") ? watchers : slots;
         if (!its.tryAcquire()) {
             error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "too many requests are in flight");
             return;
@@ -112,35 +107,30 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     private void route(Request request, Response response, Callback callback) throws IOException {
         String path = Request.getPathInContext(request);
-        String method = POSTED.contains(path) ? "POST" : "GET";
+        Optional<AdminPath> found = AdminPath.of(path);
+        String method = found.map(entry -> entry.definition().method()).orElse("GET");
         if (!request.getMethod().equals(method) && !(method.equals("GET") && request.getMethod().equals("HEAD"))) {
             response.getHeaders().put(HttpHeader.ALLOW, method);
             error(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only " + method + " is allowed here");
             return;
         }
-        switch (path) {
-            case "/metrics" -> metrics(request, response, callback);
-            case "/health/live" -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
-            case "/health/ready" -> ready(response, callback);
-            case "/api/query" -> query(request, response, callback);
-            case "/api/batches" -> search(request, response, callback);
-            case LETTERS, REDRIVE, SET_ASIDE -> letters(path, request, response, callback);
-            case "/api/sources/kafka" -> kafka(request, response, callback);
-            case "/api/schemas" -> schemas(request, response, callback);
-            case ClusterPaths.CLUSTER, ClusterPaths.DRAIN, ClusterPaths.UNDRAIN ->
-                cluster(path, request, response, callback);
-            default -> {
-                if (path.startsWith(BATCHES) && path.length() > BATCHES.length()) {
-                    batch(path.substring(BATCHES.length()), request, response, callback);
-                } else if (path.startsWith(LETTERS + "/")) {
-                    letters(path, request, response, callback);
-                } else {
-                    error(response, callback, HttpStatus.NOT_FOUND_404,
-                            "no such path: /metrics, /health/live, /health/ready,"
-                            + " /api/batches, /api/batches/ID, /api/query, /api/deadletters, /api/schemas,"
-                            + " /api/cluster or /api/sources/kafka");
-                }
-            }
+        if (found.isEmpty() || path.equals(AdminPath.BATCHES.path() + "/")) {
+            error(response, callback, HttpStatus.NOT_FOUND_404, "no such path: "
+                    + Arrays.stream(AdminPath.values()).map(AdminPath::path).collect(Collectors.joining(", ")));
+            return;
+        }
+        AdminPath entry = found.get();
+        switch (entry) {
+            case METRICS -> metrics(request, response, callback);
+            case LIVE -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
+            case READY -> ready(response, callback);
+            case QUERY -> query(request, response, callback);
+            case BATCHES -> search(request, response, callback);
+            case BATCH -> batch(entry.idIn(path), request, response, callback);
+            case LETTERS, LETTER, REDRIVE, SET_ASIDE -> letters(entry, request, response, callback);
+            case KAFKA -> kafka(request, response, callback);
+            case SCHEMAS -> schemas(request, response, callback);
+            case CLUSTER, DRAIN, UNDRAIN -> cluster(entry, request, response, callback);
         }
     }
 
@@ -275,10 +265,10 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
     }
 
-    private void cluster(String path, Request request, Response response, Callback callback) throws IOException {
+    private void cluster(AdminPath path, Request request, Response response, Callback callback) throws IOException {
         Optional<Viewer> viewer = viewer(request, response, callback);
         if (viewer.isPresent()) {
-            String node = path.equals(ClusterPaths.CLUSTER) ? "" : body(request).orElse("?");
+            String node = path == AdminPath.CLUSTER ? "" : body(request).orElse("?");
             boolean isOfWebPage = request.getHeaders().contains(HttpHeader.ORIGIN);
             ClusterPaths.serve(path, api.cluster(), node, viewer.get(), isOfWebPage, response, callback);
         }
@@ -286,7 +276,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     /// Serves `/api/deadletters` and the paths below it: a letter's id, `redrive` and `set-aside`. A viewer reaches
     /// only its own letters.
-    private void letters(String path, Request request, Response response, Callback callback) throws IOException {
+    private void letters(AdminPath path, Request request, Response response, Callback callback) throws IOException {
         Optional<Viewer> viewer = viewer(request, response, callback);
         if (viewer.isEmpty()) {
             return;
@@ -294,10 +284,10 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         if (api.letters().isEmpty()) {
             error(response, callback, HttpStatus.NOT_FOUND_404,
                     "this node has no dead letters: ask an ingest node or a gateway");
-        } else if (path.equals(LETTERS)) {
+        } else if (path == AdminPath.LETTERS) {
             String limit = Request.extractQueryParameters(request).getValue("limit");
             letters.list(limit, viewer.get(), response, callback);
-        } else if (path.equals(REDRIVE)) {
+        } else if (path == AdminPath.REDRIVE) {
             Optional<String> names = body(request);
             if (names.isEmpty()) {
                 error(response, callback, HttpStatus.PAYLOAD_TOO_LARGE_413,
@@ -305,10 +295,10 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             } else {
                 letters.redrive(names.get(), viewer.get(), response, callback);
             }
-        } else if (path.equals(SET_ASIDE)) {
+        } else if (path == AdminPath.SET_ASIDE) {
             letters.setAside(body(request).orElse("").strip(), viewer.get(), response, callback);
         } else {
-            letters.show(path.substring(LETTERS.length() + 1), viewer.get(), response, callback);
+            letters.show(path.idIn(Request.getPathInContext(request)), viewer.get(), response, callback);
         }
     }
 

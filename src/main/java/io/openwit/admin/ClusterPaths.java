@@ -13,17 +13,13 @@ import org.eclipse.jetty.util.Callback;
 /// Serves `/api/cluster` and the paths below it. Every caller with a token may look, but a tenant's token changes
 /// nothing.
 final class ClusterPaths {
-    static final String CLUSTER = "/api/cluster";
-    static final String DRAIN = CLUSTER + "/drain";
-    static final String UNDRAIN = CLUSTER + "/undrain";
-
     private ClusterPaths() {}
 
     /// @param node the name of the node to drain, or blank for the one that is asked
     /// @param isOfWebPage whether a browser sends the request for a page. Any page that an operator opens could do so,
     ///     and a node without authentication would obey
     static void serve(
-            String path,
+            AdminPath path,
             Cluster cluster,
             String node,
             Viewer viewer,
@@ -31,7 +27,7 @@ final class ClusterPaths {
             Response response,
             Callback callback)
             throws IOException {
-        if (!path.equals(CLUSTER)) {
+        if (path != AdminPath.CLUSTER) {
             if (isOfWebPage) {
                 error(response, callback, HttpStatus.FORBIDDEN_403, "a web page cannot drain a node");
                 return;
@@ -42,7 +38,7 @@ final class ClusterPaths {
                 return;
             }
             try {
-                cluster.drain(node, path.equals(DRAIN));
+                cluster.drain(node, path == AdminPath.DRAIN);
             } catch (IllegalArgumentException e) {
                 error(response, callback, HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
                 return;

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.model.Batch;
+import io.openwit.model.GrpcMethod;
 import io.openwit.model.MalformedBatchException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,7 +16,7 @@ import java.io.UncheckedIOException;
 
 /// The gRPC method `openwit.bulk.v1.Bulk/Append`, for both ends.
 final class BulkMethod {
-    static final String SERVICE = "openwit.bulk.v1.Bulk";
+    static final String SERVICE = GrpcMethod.APPEND_BATCHES.service();
     static final int WINDOW_BYTES = 8 << 20;
     static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
@@ -68,7 +69,7 @@ final class BulkMethod {
     private static <T> MethodDescriptor<T, AppendResponse> method(Marshaller<T> requests) {
         return MethodDescriptor.<T, AppendResponse>newBuilder()
                 .setType(MethodType.BIDI_STREAMING)
-                .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "Append"))
+                .setFullMethodName(GrpcMethod.APPEND_BATCHES.fullName())
                 .setRequestMarshaller(requests)
                 .setResponseMarshaller(RESPONSES)
                 .build();

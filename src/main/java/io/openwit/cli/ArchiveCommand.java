@@ -56,7 +56,7 @@ final class ArchiveCommand extends CommandGroup {
                 description = "A UTC day of arrival, such as 2026-11-24. Default: all.")
         private @Nullable String day;
 
-        @Option(names = "--tenant", paramLabel = "T", description = "Default: all.")
+        @Option(names = "--tenant", paramLabel = "T", description = "Only this tenant. Default: all.")
         private @Nullable String tenant;
 
         @Option(names = "--signal", paramLabel = "S", description = "logs, traces or metrics. Default: all.")

@@ -62,7 +62,7 @@ final class LoadCommand implements Callable<Integer> {
     @Option(
             names = "--protocol",
             paramLabel = "grpc|http|kafka",
-            description = "Default: the scheme of the target, or grpc if it has none. With kafka, each request is one"
+            description = "How to send. Default: the scheme of the target, or grpc if it has none. With kafka, each request is one"
                     + " record in the topics otlp_SIGNAL_default.")
     private @Nullable String protocol;
 
@@ -70,14 +70,15 @@ final class LoadCommand implements Callable<Integer> {
             names = "--signal",
             split = ",",
             paramLabel = "logs|traces|metrics",
-            description = "May be given several times. Default: logs")
+            description = "What to send. May be given several times. Default: logs")
     private List<String> signals = List.of("logs");
 
     @Option(names = "--rows-per-request", paramLabel = "N", defaultValue = "1000",
-            description = "Default: ${DEFAULT-VALUE}")
+            description = "Rows in each request. Default: ${DEFAULT-VALUE}")
     private int rowsPerRequest;
 
-    @Option(names = "--connections", paramLabel = "N", defaultValue = "4", description = "Default: ${DEFAULT-VALUE}")
+    @Option(names = "--connections", paramLabel = "N", defaultValue = "4",
+            description = "Connections that send at the same time. Default: ${DEFAULT-VALUE}")
     private int connections;
 
     @Option(
@@ -87,7 +88,8 @@ final class LoadCommand implements Callable<Integer> {
             description = "Rows per second of all connections together. Default: ${DEFAULT-VALUE}")
     private String rate;
 
-    @Option(names = "--duration", paramLabel = "TIME", defaultValue = "10s", description = "Default: ${DEFAULT-VALUE}")
+    @Option(names = "--duration", paramLabel = "TIME", defaultValue = "10s",
+            description = "How long to send, such as 30s or 5m. Default: ${DEFAULT-VALUE}")
     private String duration;
 
     @Option(

@@ -33,6 +33,10 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     private final Signal signal;
     private final MendedTexts mended = new MendedTexts();
     final List<StructColumn.Named> columns = new ArrayList<>();
+
+    /// What each of [#columns] holds, in Markdown.
+    private final List<String> meanings = new ArrayList<>();
+
     private final List<Dictionary> dictionaries = new ArrayList<>();
     private final RowFingerprints fingerprints = new RowFingerprints();
     private final RowOrdinals ordinals = new RowOrdinals();
@@ -64,7 +68,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
 
     Columns(Signal signal) {
         this.signal = signal;
-        tenants = add("tenant", dict());
+        tenants = add("tenant", dict(), "The tenant that owns the row.");
     }
 
     public static Columns of(Signal signal) {
@@ -78,11 +82,13 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return columns;
     }
 
-    final <C extends Column> C add(String name, C column) {
+    final <C extends Column> C add(String name, C column, String meaning) {
+        meanings.add(meaning);
         return add(name, true, column);
     }
 
-    final <C extends Column> C addRequired(String name, C column) {
+    final <C extends Column> C addRequired(String name, C column, String meaning) {
+        meanings.add(meaning);
         return add(name, false, column);
     }
 
@@ -399,6 +405,11 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
             fields.add(named.column().field(named.name(), named.nullable(), ids));
         }
         return fields;
+    }
+
+    /// What each column holds, in the order of [#fields].
+    final List<String> meanings() {
+        return List.copyOf(meanings);
     }
 
     private static void checkState(boolean holds, String message) {

@@ -23,17 +23,39 @@ public final class EnvelopeColumns {
 
     EnvelopeColumns(Columns columns, DictColumn serviceName) {
         this.serviceName = serviceName;
-        resource = columns.add("resource", columns.map());
-        resourceTypes = columns.add("resource_types", columns.dict());
-        resourceDropped = columns.add("resource_dropped", new IntColumn(false));
-        scope = columns.add("scope", columns.map());
-        scopeTypes = columns.add("scope_types", columns.dict());
-        scopeDropped = columns.add("scope_dropped", new IntColumn(false));
-        scopeName = columns.add("scope_name", columns.dict());
-        scopeVersion = columns.add("scope_version", columns.dict());
-        resourceSchemaUrl = columns.add("resource_schema_url", columns.dict());
-        scopeSchemaUrl = columns.add("scope_schema_url", columns.dict());
-        resourceEntityRefs = columns.add("resource_entity_refs", columns.dict());
+        resource = columns.add(
+                "resource", columns.map(),
+                "The attributes of the resource, with their values as text.");
+        resourceTypes = columns.add(
+                "resource_types", columns.dict(),
+                "The type letter of each entry of `resource`, in the order of its entries.");
+        resourceDropped = columns.add(
+                "resource_dropped", new IntColumn(false),
+                "How many attributes of the resource were dropped.");
+        scope = columns.add(
+                "scope", columns.map(),
+                "The attributes of the instrumentation scope, with their values as text.");
+        scopeTypes = columns.add(
+                "scope_types", columns.dict(),
+                "The type letter of each entry of `scope`, in the order of its entries.");
+        scopeDropped = columns.add(
+                "scope_dropped", new IntColumn(false),
+                "How many attributes of the scope were dropped.");
+        scopeName = columns.add(
+                "scope_name", columns.dict(),
+                "The name of the instrumentation scope, such as a logger or a library.");
+        scopeVersion = columns.add(
+                "scope_version", columns.dict(),
+                "The version of the instrumentation scope.");
+        resourceSchemaUrl = columns.add(
+                "resource_schema_url", columns.dict(),
+                "The schema URL of the resource.");
+        scopeSchemaUrl = columns.add(
+                "scope_schema_url", columns.dict(),
+                "The schema URL of the scope.");
+        resourceEntityRefs = columns.add(
+                "resource_entity_refs", columns.dict(),
+                "The entity references of the resource, as OTLP/JSON.");
         ofResource = columns.repeated(
                 serviceName, resource, resourceTypes, resourceDropped, resourceSchemaUrl, resourceEntityRefs);
         ofScope = columns.repeated(scope, scopeTypes, scopeDropped, scopeName, scopeVersion, scopeSchemaUrl);

@@ -7,6 +7,8 @@ import io.openwit.model.Signal;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.arrow.vector.ipc.message.IpcOption;
 import org.apache.arrow.vector.ipc.message.MessageSerializer;
@@ -38,6 +40,21 @@ public final class Schemas {
     /// The schema as it is in a message: a dictionary column has the type `utf8` and the number of its dictionary.
     public static Schema of(Signal signal) {
         return requireNonNull(SCHEMAS.get(signal));
+    }
+
+    /// What each column of the SQL view holds, by name, in Markdown. The view has the columns of the schema, and those
+    /// that storage adds. `docs/reference/columns.md` is generated from this.
+    public static Map<String, String> meanings(Signal signal) {
+        List<String> texts = Columns.of(signal).meanings();
+        Map<String, String> meanings = new LinkedHashMap<>();
+        for (int i = 0; i < texts.size(); i++) {
+            meanings.put(of(signal).getFields().get(i).getName(), texts.get(i));
+        }
+        meanings.put("batch_id", "The batch that brought the row; `./openwit batch ID` looks it up. Not in Flight.");
+        if (signal == Signal.LOGS) {
+            meanings.put("event_time", "`time`, or `observed_time` if that is null. Only in the view.");
+        }
+        return meanings;
     }
 
     /// The schema message at the beginning of a stream or file of this signal: marker, length, flatbuffer, padding.

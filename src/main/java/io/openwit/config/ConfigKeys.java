@@ -34,12 +34,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /// All keys of the configuration, with their types, defaults and descriptions. `config show` uses the same order.
+/// `docs/reference/configuration.md` and `docs/openwit.example.yaml` are generated from them.
 public final class ConfigKeys {
     private static final long KIB = 1L << 10;
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
     private static final long TIB = 1L << 40;
     private static final int ANY = Integer.MAX_VALUE;
+    private static final String AS_TENANT = "; a certificate whose common name is a tenant counts as its token";
+    private static final String AS_TOKEN = "; such a certificate counts as a token";
 
     /// `deployment.mode`.
     public enum Mode {
@@ -69,33 +72,40 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<Mode>> DEPLOYMENT_MODE = key(
             "deployment.mode", optional(choice(Mode.class)), Optional.empty(),
-            "standalone or distributed; must agree with deployment.role, and follows from it by default");
+            "standalone or distributed; by default it follows from deployment.role, which it must not contradict");
     public static final ConfigKey<Role> DEPLOYMENT_ROLE = key(
             "deployment.role", choice(Role.class), Role.STANDALONE,
-            "the part that this process runs; --role sets the same");
+            "the part that this process runs: standalone, gateway, ingest, storage or control; the option --role"
+                    + " overrides it");
 
     public static final ConfigKey<NodeId> NODE_ID_KEY = key(
             "node.id", NODE_ID, HostName.NODE_ID,
             "the node's name, which must stay the same over restarts; by default the host's name");
     public static final ConfigKey<Path> DATA_DIR = key(
             "node.data_dir", PATH, Path.of("./data"),
-            "directory of all files of this node; each node needs a directory of its own");
+            "directory of all files of this node; each process needs its own; a relative path starts at the working"
+                    + " directory");
 
     public static final ConfigKey<Boolean> GRPC_ENABLED =
-            key("ingestion.sources.grpc.enabled", BOOLEAN, true, "whether the OTLP/gRPC door opens");
+            key("ingestion.sources.grpc.enabled", BOOLEAN, true,
+            "whether the node accepts OTLP over gRPC");
     public static final ConfigKey<Boolean> HTTP_ENABLED =
-            key("ingestion.sources.http.enabled", BOOLEAN, true, "whether the OTLP/HTTP door opens");
+            key("ingestion.sources.http.enabled", BOOLEAN, true,
+            "whether the node accepts OTLP and log lines over HTTP");
     public static final ConfigKey<Boolean> KAFKA_ENABLED =
-            key("ingestion.sources.kafka.enabled", BOOLEAN, false, "whether Kafka topics are read");
+            key("ingestion.sources.kafka.enabled", BOOLEAN, false,
+            "whether the node reads Kafka topics");
 
     public static final ConfigKey<Integer> BATCH_SIZE = key(
-            "ingestion.batching.batch_size", integer(1, 1 << 20), 8192, "rows in a batch; a full batch closes");
+            "ingestion.batching.batch_size", integer(1, 1 << 20), 8192,
+            "a batch closes when it has this many rows");
     public static final ConfigKey<Long> BATCH_BYTES = key(
             "ingestion.batching.batch_bytes", size(4 * KIB, 32 * MIB), 4 * MIB,
-            "bytes of OTLP in a batch; a batch also closes when its messages reach 4 MiB; a larger request is split");
+            "a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a"
+                    + " larger request is split over several batches");
     public static final ConfigKey<Integer> BATCH_TIMEOUT_MS = key(
             "ingestion.batching.batch_timeout_ms", integer(1, 60_000), 200,
-            "milliseconds after its first row when a batch closes");
+            "a batch closes at the latest this many milliseconds after its first row");
 
     public static final ConfigKey<Optional<String>> KAFKA_BROKERS = key(
             "ingestion.kafka.brokers", optional(TEXT), Optional.empty(),
@@ -111,66 +121,74 @@ public final class ConfigKeys {
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");
     public static final ConfigKey<OffsetReset> KAFKA_OFFSET_RESET = key(
             "ingestion.kafka.auto_offset_reset", choice(OffsetReset.class), OffsetReset.EARLIEST,
-            "where to begin if the group has no committed offset, or if its next record is gone");
+            "earliest or latest: where to start if the group has no committed offset, or if the record at that offset"
+                    + " is gone");
     public static final ConfigKey<String> KAFKA_PROPERTIES = key(
             "ingestion.kafka.properties.<name>", secret(TEXT), "",
-            "properties of the Kafka client, with librdkafka's names, such as security.protocol and sasl.username");
+            "further settings of the Kafka client by librdkafka's names, such as {security.protocol: SASL_SSL}; their"
+                    + " values are never shown");
 
     public static final ConfigKey<String> GRPC_BIND = key(
-            "ingestion.grpc.bind", TEXT, "127.0.0.1", "address of the OTLP/gRPC door");
+            "ingestion.grpc.bind", TEXT, "127.0.0.1",
+            "address to listen on for OTLP over gRPC");
     public static final ConfigKey<Integer> GRPC_PORT =
-            key("ingestion.grpc.port", PORT, 4317, "port of the OTLP/gRPC door; 0 picks a free port");
+            key("ingestion.grpc.port", PORT, 4317,
+            "port for OTLP over gRPC; 0 picks a free port");
     public static final ConfigKey<Long> GRPC_MAX_MESSAGE = key(
             "ingestion.grpc.max_message_size", size(KIB, 512 * MIB), 64 * MIB,
             "size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED");
-    public static final TlsKeys GRPC_TLS = tls("ingestion.grpc.tls", "the OTLP/gRPC door", "; its common name is the"
-            + " tenant");
+    public static final TlsKeys GRPC_TLS = tls("ingestion.grpc.tls", "the OTLP/gRPC port", AS_TENANT);
 
     public static final ConfigKey<String> HTTP_BIND =
-            key("ingestion.http.bind", TEXT, "127.0.0.1", "address of the OTLP/HTTP door");
+            key("ingestion.http.bind", TEXT, "127.0.0.1",
+            "address to listen on for OTLP over HTTP");
     public static final ConfigKey<Integer> HTTP_PORT =
-            key("ingestion.http.port", PORT, 4318, "port of the OTLP/HTTP door; 0 picks a free port");
+            key("ingestion.http.port", PORT, 4318,
+            "port for OTLP over HTTP; 0 picks a free port");
     public static final ConfigKey<Integer> HTTP_MAX_REQUESTS = key(
             "ingestion.http.max_concurrent_requests", integer(1, 100_000), 1024,
             "requests in flight at most; further ones get 503 with Retry-After");
     public static final ConfigKey<Integer> HTTP_TIMEOUT_MS = key(
             "ingestion.http.request_timeout_ms", integer(100, 3_600_000), 30_000,
-            "milliseconds for a whole body to arrive; a slower client gets 503");
+            "milliseconds for a whole body to arrive; a slower client gets 503 with Retry-After");
     public static final ConfigKey<Integer> HTTP_MAX_PAYLOAD_MB = key(
             "ingestion.http.max_payload_size_mb", integer(1, 512), 64,
             "MiB of the largest body, both as it arrives and after decompression; a larger one gets 413");
 
     public static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = key(
             "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
-            "origins of the web pages that may send telemetry from browsers, such as https://shop.example; * allows all");
-    public static final TlsKeys HTTP_TLS = tls("ingestion.http.tls", "the OTLP/HTTP door", "; its common name is the"
-            + " tenant");
+            "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""
+                    + " stands for any text, and alone for all origins");
+    public static final TlsKeys HTTP_TLS = tls("ingestion.http.tls", "the OTLP/HTTP port", AS_TENANT);
 
     public static final ConfigKey<List<HostPort>> INGEST_NODES = key(
             "gateway.ingest_nodes", list(HOST_PORT), List.of(),
-                    "role gateway: all ingest nodes, the same in every gateway. Empty for all of the cluster");
+            "role gateway: HOST:PORT of every ingest node, the same list in every gateway; a gateway in a cluster"
+                    + " (networking.gossip) needs none, and then uses all ingest nodes of the cluster");
     public static final ConfigKey<Optional<Path>> GATEWAY_TOKEN_FILE = key(
             "gateway.token_file", optional(PATH), Optional.empty(),
-            "role gateway: file with the token for the ingest nodes");
+            "role gateway: file with the token that the ingest nodes ask for");
     public static final TlsKeys GATEWAY_TLS = new TlsKeys(
             key("gateway.tls.enabled", BOOLEAN, false, "role gateway: whether the ingest nodes use TLS"),
-            clientCertificate("gateway.tls.cert_path", "role gateway"),
+            clientCertificate("gateway.tls.cert_path", "the gateway"),
             clientKey("gateway.tls.key_path", "gateway.tls.cert_path"),
             authorities("gateway.tls.ca_path", "the ingest nodes"));
 
     public static final ConfigKey<String> INGEST_BIND = key(
-            "ingest_node.bind", TEXT, "127.0.0.1", "address that takes sealed batches from gateways");
+            "ingest_node.bind", TEXT, "127.0.0.1",
+            "address to listen on for batches from gateways");
     public static final ConfigKey<Integer> INGEST_PORT =
-            key("ingest_node.port", PORT, 50_051, "port that takes sealed batches from gateways; 0 picks a free port");
+            key("ingest_node.port", PORT, 50_051,
+            "port for batches from gateways; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
-                    "tokens file for gateways");
+            "tokens file with the tokens of the gateways; read again when it changes");
     public static final TlsKeys INGEST_TLS = tls(
-            "ingest_node.tls", "the port for gateways", "; it is as good as a token");
+            "ingest_node.tls", "the port for gateways", AS_TOKEN);
 
     public static final ConfigKey<Integer> BUFFER_MESSAGES = key(
             "processing.buffer.max_size_messages", integer(1, 1_000_000), 16_384,
-            "requests that are not answered yet; further ones are throttled");
+            "how many requests may wait for their answer; further ones are throttled");
     public static final ConfigKey<Long> BUFFER_BYTES = key(
             "processing.buffer.max_size_bytes", size(KIB, TIB), 128 * MIB,
             "bytes of requests that are not answered yet, after decompression; further requests are throttled");
@@ -191,7 +209,7 @@ public final class ConfigKeys {
             "seconds for which a request's fingerprint is remembered; time while the node is stopped does not count");
     public static final ConfigKey<Boolean> DEDUP_TENANTS = key(
             "processing.dedup.tenants.<tenant>.enabled", BOOLEAN, true,
-            "like processing.dedup_enabled, for one tenant");
+            "overrides processing.dedup_enabled for single tenants, such as {acme: {enabled: false}}");
 
     public static final ConfigKey<Long> DEADLETTER_MAX_BYTES = key(
             "deadletter.max_bytes", size(MIB, TIB), GIB,
@@ -205,36 +223,43 @@ public final class ConfigKeys {
             "bytes of one file of the short-term WAL; a multiple of 4096");
     public static final ConfigKey<Optional<Long>> WAL_MAX_BYTES = key(
             "processing.wal.max_bytes", optional(size(8 * MIB, 1024 * TIB)), Optional.empty(),
-            "bytes of the short-term WAL; beyond it requests are throttled; by default half of the volume");
+            "largest size of the short-term WAL; requests are throttled when it is full; by default half of the"
+                    + " volume");
     public static final ConfigKey<Optional<Long>> WAL_RESERVE_BYTES = key(
             "processing.wal.reserve_bytes", optional(size(0, TIB)), Optional.empty(),
-            "bytes of the volume to keep free; below it requests are throttled; by default two segments and the"
-                    + " largest group of batches");
+            "bytes of the volume that must stay free; requests are throttled when less is free; by default two"
+                    + " segments and the largest group of batches that is written at once");
 
     public static final ConfigKey<Integer> MAX_ATTRIBUTES = key(
             "validation.max_attributes", integer(1, 65_536), 1024,
-            "attributes that a log record, span, event, link or scope can have; resources and points are exempt");
+            "attributes that a log record, span, event, link or scope may have; resources and metric points may have"
+                    + " more, because their attributes identify them");
     public static final ConfigKey<Long> MAX_VALUE_BYTES = key(
             "validation.max_value_bytes", size(16, 64 * MIB), MIB,
-                    "bytes of an attribute's value, of a log's body, or of a text that identifies a metric");
+            "largest value of an attribute, body of a log record, or name, unit or description of a metric");
     public static final ConfigKey<OnExcess> ON_EXCESS = key(
             "validation.on_excess", choice(OnExcess.class), OnExcess.TRUNCATE,
-            "truncate: the excess is cut off and counted; reject: the row is rejected");
+            "truncate: what exceeds validation.max_attributes or validation.max_value_bytes is cut off and counted;"
+                    + " reject: the row is rejected");
     public static final ConfigKey<Duration> MAX_PAST = key(
             "validation.time.max_past", DURATION_TEXT, Duration.ofDays(3650),
-            "a time further than this before the arrival is cleared; the row is rejected if it has no other time");
+            "a time further than this before the arrival of its row is cleared and counted; the row is rejected if it"
+                    + " has no other time; this is meant for absurd times, so keep it far above"
+                    + " storage_node.retention.days");
     public static final ConfigKey<Duration> MAX_FUTURE = key(
             "validation.time.max_future", DURATION_TEXT, Duration.ofDays(7),
-            "a time further than this after the arrival is cleared; the row is rejected if it has no other time");
+            "a time further than this after the arrival of its row is cleared and counted; the row is rejected if it"
+                    + " has no other time");
 
     public static final ConfigKey<List<TenantSchema>> SCHEMAS = key(
             "validation.schemas", RuleTypes.SCHEMAS, List.of(),
-            "attributes that tenants have declared: [{tenant, signal, attributes, unknown}]; the first entry that matches"
-                    + " a row applies; read again when the file changes");
+            "attributes that rows must have, such as [{tenant: acme, signal: logs, attributes: {http.status_code:"
+                    + " int}, unknown: keep}]; the first entry that matches a row applies, and \"*\" matches all"
+                    + " tenants; read again when the file changes");
     public static final ConfigKey<OnConflict> TYPE_CONFLICTS = key(
             "validation.type_conflicts", choice(OnConflict.class), OnConflict.COUNT,
-            "without a schema, a key that comes with another type than before: count or reject; read again when the file"
-                    + " changes");
+            "for rows without a schema whose attribute has another type than before: count keeps and counts the row,"
+                    + " reject rejects it; read again when the file changes");
 
     public static final ConfigKey<List<String>> DROP = key(
             "normalisation.drop", list(ATTRIBUTE_KEY), List.of(),
@@ -244,42 +269,47 @@ public final class ConfigKeys {
             "keys of attributes whose value becomes its SHA-256, such as [user.email]; read again when the file changes");
     public static final ConfigKey<Boolean> NESTED = key(
             "normalisation.nested", BOOLEAN, false,
-            "whether drop and hash also reach into nested values and bodies; read again when the file changes");
+            "whether drop and hash also reach into nested values, into a body that is a map, and into texts with"
+                    + " JSON; read again when the file changes");
     public static final ConfigKey<String> RENAME = key(
             "normalisation.rename.<key>", NEW_KEY, "",
             "new names of keys, such as {http.status_code: http.response.status_code}; read again when the file changes");
     public static final ConfigKey<Boolean> SEMANTIC_CONVENTIONS = key(
             "normalisation.semantic_conventions", BOOLEAN, false,
-            "whether old names of OpenTelemetry's conventions become the stable ones; read again when the file changes");
+            "whether old names of OpenTelemetry's semantic conventions, such as http.method, become the stable ones;"
+                    + " read again when the file changes");
     public static final ConfigKey<KeyCase> KEYS = key(
             "normalisation.keys", choice(KeyCase.class), KeyCase.KEEP,
             "letter case of stored keys: keep, lowercase or snake_case; read again when the file changes");
 
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED =
-            key("archive.enabled", BOOLEAN, true, "whether the long-term WAL is written");
+            key("archive.enabled", BOOLEAN, true,
+            "whether the archive, which is the long-term WAL, is written");
     public static final ConfigKey<Integer> ARCHIVE_DAYS =
             key("archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = key(
             "archive.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
-            "bytes that the archive keeps; by default a fifth of the volume");
+            "largest size of the archive; beyond it the oldest days are deleted early; by default a fifth of the"
+                    + " volume");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_LAG = key(
             "archive.max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of"
                     + " processing.wal.max_bytes");
     public static final ConfigKey<OnLag> ARCHIVE_ON_LAG = key(
             "archive.on_lag", choice(OnLag.class), OnLag.GAP,
-            "gap: the archive skips batches and records the gap; backpressure: requests wait for the archive");
+            "gap: the archive skips batches and records the gap; backpressure: the WAL keeps them, and requests are"
+                    + " throttled when it is full");
 
     public static final ConfigKey<Optional<String>> FLIGHT_ENDPOINT = key(
             "handoff.flight.endpoint", optional(TEXT), Optional.empty(),
-            "where batches are sent, such as grpc://host:9401; after a change, waiting batches go to the new"
-                    + " endpoint, too; by default the node's own storage; required for role ingest");
+            "the Flight server that gets the batches, such as grpc://host:9401; a new endpoint also gets the batches"
+                    + " that still wait; by default the storage inside this process; required for role ingest");
     public static final ConfigKey<List<String>> FLIGHT_ENDPOINTS = key(
             "handoff.flight.endpoints", list(TEXT), List.of(),
             "several endpoints instead of one, which share the tenants, such as [grpc://a:9401, name=grpc://b:9401]");
     public static final ConfigKey<Optional<Path>> FLIGHT_TOKEN_FILE = key(
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
-                    "file with the token for the endpoints");
+            "file with the token that the endpoints ask for");
     public static final TlsKeys FLIGHT_TLS = new TlsKeys(
             key("handoff.flight.tls", BOOLEAN, false,
                     "whether the endpoints use TLS, as with grpc+tls://host:9401"),
@@ -288,8 +318,8 @@ public final class ConfigKeys {
             authorities("handoff.flight.ca_path", "the endpoints"));
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = key(
             "handoff.flight.acknowledge", choice(Acknowledge.class), Acknowledge.PER_BATCH,
-            "per_batch: a PutResult with the batch id acknowledges each batch; per_stream: the final OK does, for"
-                    + " endpoints that send no PutResult");
+            "per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the"
+                    + " endpoint sends no PutResult, and its final OK acknowledges the whole stream");
     public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = key(
             "handoff.flight.stream_batches", integer(1, 65_536), 256,
                     "with per_stream: batches after which a stream is closed");
@@ -301,30 +331,32 @@ public final class ConfigKeys {
             "lz4: Arrow's LZ4_FRAME; none: for endpoints without Arrow's codecs");
     public static final ConfigKey<Duration> FLIGHT_GIVE_UP_AFTER = key(
             "handoff.flight.give_up_after", DURATION_TEXT, Duration.ofHours(24),
-            "a refused batch is sent again for this long, with growing pauses; then it waits for `deadletter redrive`");
+            "a refused batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter"
+                    + " redrive`");
 
     public static final ConfigKey<HostPort> STORAGE_BIND = key(
             "storage_node.flight.bind_addr", HOST_PORT, new HostPort("127.0.0.1", 9401),
-            "address that takes batches for storage; port 0 picks a free port");
+            "address and port where storage accepts batches; port 0 picks a free port");
     public static final ConfigKey<Optional<Path>> STORAGE_TOKENS = key(
             "storage_node.tokens_file", optional(PATH), Optional.empty(),
-            "tokens file for the senders of batches");
+            "tokens file with the tokens of the ingest nodes; read again when it changes");
     public static final TlsKeys STORAGE_TLS = tls(
-            "storage_node.tls", "the address that takes batches", "; it is as good as a token");
+            "storage_node.tls", "the Flight port of storage", AS_TOKEN);
     public static final ConfigKey<Integer> STORAGE_RETENTION_DAYS = key(
             "storage_node.retention.days", integer(0, 36_500), 0,
-            "days for which storage keeps rows, by the time in the row; older rows are dropped and refused; 0"
-                    + " keeps all rows until the volume is full");
+            "days for which storage keeps rows, by the time in the row; older rows are deleted, and rejected when"
+                    + " they arrive, so set it on gateways too; 0 keeps all rows until the volume is full");
     public static final ConfigKey<Integer> STORAGE_FLUSH_SECONDS = key(
             "storage_node.parquet.flush_seconds", integer(1, 86_400), 30,
-            "seconds after which new batches become Parquet files; SQL sees them earlier");
+            "seconds after which a landing file is closed and queued for conversion to Parquet, which takes longer"
+                    + " under load; SQL sees its rows before that");
     public static final ConfigKey<Integer> STORAGE_FLUSH_ROWS = key(
             "storage_node.parquet.flush_rows", integer(1, 10_000_000), 250_000,
-            "rows after which new batches become Parquet files");
+            "rows at which a landing file is closed earlier");
     public static final ConfigKey<Optional<Long>> STORAGE_SQL_MEMORY = key(
             "storage_node.sql.memory_bytes", optional(size(64 * MIB, TIB)), Optional.empty(),
-            "memory for SQL, half for queries and half for writing Parquet files; data that does not fit goes to"
-                    + " the disk; by default a quarter of memory.max_memory_gb, 192 to 512 MiB");
+            "memory for queries; what does not fit is spilled to the disk; by default a quarter of"
+                    + " memory.max_memory_gb, 192 to 512 MiB");
     public static final ConfigKey<Integer> STORAGE_SQL_THREADS =
             key("storage_node.sql.threads", integer(1, 256), 2, "threads for queries");
     public static final ConfigKey<Integer> STORAGE_SQL_TIMEOUT = key(
@@ -337,10 +369,10 @@ public final class ConfigKeys {
             "control nodes need no port of their own, because they use gossip and Postgres");
     public static final ConfigKey<Integer> CONTROL_INTERVAL = key(
             "control_plane.monitoring.interval_seconds", integer(1, 3600), 5,
-            "seconds between two looks of the control plane at the load of the nodes");
+            "seconds between two checks of the nodes' load by the control plane");
     public static final ConfigKey<Integer> QUEUE_WARNING = key(
             "control_plane.monitoring.thresholds.queue_depth_warning", integer(0, ANY), 1000,
-            "waiting requests of a node that raise an alarm; 0 for no limit");
+            "waiting requests at which a node gets the alarm node-busy; 0 for no limit");
     public static final ConfigKey<Integer> QUEUE_CRITICAL = key(
             "control_plane.monitoring.thresholds.queue_depth_critical", integer(0, ANY), 10_000,
             "waiting requests at which an ingest node gets no new work, until it has half as many; 0 for no limit");
@@ -358,7 +390,7 @@ public final class ConfigKeys {
     public static final ConfigKey<Optional<Path>> GOSSIP_SECRET = key(
             "networking.gossip.secret_file", optional(PATH), Optional.empty(),
             "file with the secret that all members share; read again when it changes; required unless"
-                    + " networking.gossip.listen_addr is on loopback");
+                    + " networking.gossip.listen_addr is on loopback or security.allow_unauthenticated is true");
     public static final ConfigKey<Optional<String>> ADVERTISE = key(
             "networking.advertise_address", optional(TEXT), Optional.empty(),
             "HOST or HOST:PORT at which the other members reach this one; required if networking.gossip.listen_addr is"
@@ -385,8 +417,8 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<Integer>> MEMORY_GB = key(
             "memory.max_memory_gb", optional(integer(1, 1024)), Optional.empty(),
-            "GiB of memory that the process may take; the limits of its parts have to fit; by default the limit of the"
-                    + " container, or 1, or 2 with storage inside");
+            "GiB of memory that the process may take; the heap and the limits that are not set are chosen to fit; by"
+                    + " default the limit of the container, or else 1, or 2 with storage inside");
 
     public static final ConfigKey<Boolean> AUTHENTICATION = key(
             "security.authentication.enabled", BOOLEAN, false, "whether clients need a token");
@@ -395,21 +427,22 @@ public final class ConfigKeys {
             "header that may hold the token, besides Authorization: Bearer");
     public static final ConfigKey<Optional<Path>> TOKENS_FILE = key(
             "security.authentication.tokens_file", optional(PATH), Optional.empty(),
-            "tokens file for clients, with SHA-256 of each token; read again when it changes");
+            "file with the SHA-256 hashes of the clients' tokens and the quotas of tenants; read again when it"
+                    + " changes");
     public static final ConfigKey<Boolean> ALLOW_UNAUTHENTICATED = key(
             "security.allow_unauthenticated", BOOLEAN, false,
-                    "whether doors without authentication may listen on addresses other than loopback");
+            "whether ports without authentication may listen on addresses other than loopback");
 
     public static final ConfigKey<String> ADMIN_BIND =
             key("admin.bind", TEXT, "127.0.0.1",
-            "address of /metrics and /health, which need no token, and of /api, which does");
+            "address to listen on for /metrics, /health and /api");
     public static final ConfigKey<Integer> ADMIN_PORT = key("admin.port", PORT, 9600,
             "port of the admin address; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> ADMIN_TOKEN_FILE = key(
             "admin.token_file", optional(PATH), Optional.empty(),
             "with authentication: file with the token of operators, who may drain nodes and see the data of all"
                     + " tenants; read again when it changes");
-    public static final TlsKeys ADMIN_TLS = tls("admin.tls", "the admin address", "; its common name is the tenant");
+    public static final TlsKeys ADMIN_TLS = tls("admin.tls", "the admin address", AS_TENANT);
 
     public static final ConfigKey<Boolean> PROMETHEUS =
             key("observability.prometheus.enabled", BOOLEAN, true, "whether /metrics is served");
@@ -419,7 +452,7 @@ public final class ConfigKeys {
                     + " it /metrics needs no token");
     public static final ConfigKey<Optional<String>> TRACING_ENDPOINT = key(
             "observability.tracing.endpoint", optional(TEXT), Optional.empty(),
-            "where spans are sent by OTLP/HTTP, such as http://127.0.0.1:4318; without it no spans are sent");
+            "where the node's own spans are sent by OTLP/HTTP, such as http://127.0.0.1:4318; by default nowhere");
     public static final ConfigKey<Double> TRACING_RATIO = key(
             "observability.tracing.sampling_ratio", decimal(0, 1), 1.0, "share of the spans that are sent");
 
@@ -430,7 +463,7 @@ public final class ConfigKeys {
 
     private ConfigKeys() {}
 
-    static List<ConfigKey<?>> all() {
+    public static List<ConfigKey<?>> all() {
         return List.copyOf(ALL);
     }
 
@@ -449,14 +482,14 @@ public final class ConfigKeys {
                         "PEM file with the certificate of " + door + ", and those that signed it; read again when it"
                                 + " changes"),
                 key(section + ".key_path", optional(PATH), Optional.empty(),
-                        "PEM file with the private key of " + section + ".cert_path"),
+                        "PEM file with the private key of " + section + ".cert_path; read again when it changes"),
                 key(section + ".client_ca_path", optional(PATH), Optional.empty(),
-                        "PEM file with the CAs of client certificates" + certified));
+                        "PEM file with the CAs of client certificates; read again when it changes" + certified));
     }
 
     private static ConfigKey<Optional<Path>> clientCertificate(String name, String client) {
         return key(name, optional(PATH), Optional.empty(),
-                "PEM file with the certificate that " + client + " shows; only if it is asked for one");
+                "PEM file with the certificate that " + client + " shows if it is asked for one; it can replace the token");
     }
 
     private static ConfigKey<Optional<Path>> clientKey(String name, String certificate) {

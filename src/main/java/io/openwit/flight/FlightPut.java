@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
+import io.openwit.model.GrpcMethod;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,12 +18,12 @@ import java.io.UncheckedIOException;
 ///
 /// Source: `Flight.proto` of Apache Arrow.
 public final class FlightPut {
-    public static final String SERVICE = "arrow.flight.protocol.FlightService";
+    public static final String SERVICE = GrpcMethod.FLIGHT_PUT.service();
 
     public static final MethodDescriptor<PutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
                     new FlightData(), new PutResult())
             .setType(MethodType.BIDI_STREAMING)
-            .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "DoPut"))
+            .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
             .build();
 
     private FlightPut() {}

@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
+import io.openwit.model.GrpcMethod;
 import io.openwit.model.NodeId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,7 +31,7 @@ public record SenderEpoch(NodeId sender, long epoch) {
     public static final MethodDescriptor<SenderEpoch, byte[]> METHOD = MethodDescriptor.newBuilder(
                     new Action(), new FlightPut.PutResult())
             .setType(MethodType.SERVER_STREAMING)
-            .setFullMethodName(MethodDescriptor.generateFullMethodName(FlightPut.SERVICE, "DoAction"))
+            .setFullMethodName(GrpcMethod.FLIGHT_ACTION.fullName())
             .build();
 
     public SenderEpoch {

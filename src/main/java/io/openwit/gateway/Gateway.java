@@ -14,6 +14,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.util.ArrayList;
@@ -164,7 +165,7 @@ public final class Gateway implements AutoCloseable {
         try (var timing = telemetry.begin(Stage.AUTHENTICATE)) {
             Authentication authentication = authenticator.authenticate(peer, signal);
             switch (authentication) {
-                case Authentication.Known known -> timing.with("tenant", known.caller().tenant().value());
+                case Authentication.Known known -> timing.with(SpanAttribute.TENANT, known.caller().tenant().value());
                 case Authentication.Refused(Rejected(Refusal refusal, String detail)) -> {
                     metrics.requestsRefused.labelValues(peer.source(), refusal.label()).inc();
                     telemetry.audit().accessRefused(peer.source(), peer.address(), detail);

@@ -10,6 +10,7 @@ import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.util.ArrayList;
@@ -240,7 +241,7 @@ final class OpenBatches {
         remember(batch.key());
         Batch sealed;
         try (var timing = batch.timing()) {
-            timing.with("tenant", batch.key().tenant().value()).with("rows", batch.columns().rows());
+            timing.with(SpanAttribute.TENANT, batch.key().tenant().value()).with(SpanAttribute.ROWS, batch.columns().rows());
             sealed = batch.columns().seal(sealer, batch.sources(origins.get()));
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {

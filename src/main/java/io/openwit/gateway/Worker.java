@@ -27,6 +27,7 @@ import io.openwit.otlp.json.JsonTranscoder;
 import io.openwit.otlp.json.NdjsonTranscoder;
 import io.openwit.otlp.write.ArrowTranscoder;
 import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.util.ArrayList;
@@ -185,8 +186,8 @@ final class Worker implements Stepper {
         Reading reading = new Reading(pending, routes.get(), open, ordinals, metrics);
         Outcome outcome;
         try (var timing = telemetry.begin(Stage.DECODE)) {
-            timing.with("tenant", request.caller().tenant().value())
-                    .with("bytes", request.body().length());
+            timing.with(SpanAttribute.TENANT, request.caller().tenant().value())
+                    .with(SpanAttribute.BYTES, request.body().length());
             outcome = decode(request, reading);
         } catch (RuntimeException | Error e) {
             // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows

@@ -10,6 +10,7 @@ import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -382,9 +383,9 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         delivery.bytesInFlight = bytes;
         delivery.transfer = telemetry
                 .begin(Stage.TRANSFER)
-                .with("batch_id", delivery.idText)
-                .with("signal", lane.signal.label())
-                .with("bytes", bytes);
+                .with(SpanAttribute.BATCH_ID, delivery.idText)
+                .with(SpanAttribute.SIGNAL, lane.signal.label())
+                .with(SpanAttribute.BYTES, bytes);
         inFlightBytes += bytes;
         usedAtNanos = now;
         telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);

@@ -5,6 +5,7 @@ import io.openwit.flight.PutMessage;
 import io.openwit.handoff.Delivery.State;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Frame;
@@ -235,7 +236,7 @@ final class Outbox {
     /// @return null if the rows cannot be opened; the batch moves to the dead letters then
     private @Nullable Prepared prepare(Lane lane, Delivery delivery, Frame frame, long now) throws IOException {
         try (Telemetry.Timing _ =
-                telemetry.begin(Stage.PLAN).with("batch_id", delivery.idText).with("signal", lane.signal.label())) {
+                telemetry.begin(Stage.PLAN).with(SpanAttribute.BATCH_ID, delivery.idText).with(SpanAttribute.SIGNAL, lane.signal.label())) {
             List<PutMessage> messages = reader.messages(frame);
             lane.take(delivery);
             if (lane.isAlone) {

@@ -11,6 +11,7 @@ import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
@@ -157,8 +158,8 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     @Override
     public Outcome consume(Batch batch) {
         try (Telemetry.Timing timing = telemetry.begin(Stage.APPEND)) {
-            timing.with("tenant", batch.header().tenant().value())
-                    .with("rows", batch.header().rows());
+            timing.with(SpanAttribute.TENANT, batch.header().tenant().value())
+                    .with(SpanAttribute.ROWS, batch.header().rows());
             PendingBatch pending = new PendingBatch(batch, timing.startNanos(), Thread.currentThread());
             unanswered.increment();
             Outcome refused;

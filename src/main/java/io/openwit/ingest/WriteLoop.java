@@ -7,6 +7,7 @@ import io.openwit.model.Outcome;
 import io.openwit.model.Stepper;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
@@ -117,7 +118,7 @@ final class WriteLoop implements Stepper {
             return;
         }
         try (Telemetry.Timing timing = telemetry.begin(Stage.FORCE)) {
-            timing.with("batches", group.batches().size());
+            timing.with(SpanAttribute.BATCHES, group.batches().size());
             long forcing = clocks.monotonicNanos();
             wal.force();
             telemetry.metrics().walForceSeconds.observe((clocks.monotonicNanos() - forcing) / 1e9);

@@ -15,6 +15,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.openwit.model.GrpcMethod;
 import io.openwit.model.Signal;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
@@ -68,20 +69,12 @@ final class GrpcSender implements Sender {
         for (Signal signal : Signal.values()) {
             methods.put(signal, MethodDescriptor.<Bytes, byte[]>newBuilder()
                     .setType(MethodDescriptor.MethodType.UNARY)
-                    .setFullMethodName(service(signal) + "/Export")
+                    .setFullMethodName(GrpcMethod.export(signal).fullName())
                     .setRequestMarshaller(new BytesMarshaller())
                     .setResponseMarshaller(new AnswerMarshaller())
                     .build());
         }
         return methods;
-    }
-
-    private static String service(Signal signal) {
-        return switch (signal) {
-            case LOGS -> "opentelemetry.proto.collector.logs.v1.LogsService";
-            case TRACES -> "opentelemetry.proto.collector.trace.v1.TraceService";
-            case METRICS -> "opentelemetry.proto.collector.metrics.v1.MetricsService";
-        };
     }
 
     @Override

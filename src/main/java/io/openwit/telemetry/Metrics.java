@@ -6,10 +6,14 @@ import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.Unit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// All metrics of the system. The names are stable, and each name contains its unit. Thread-safe.
+/// `docs/reference/metrics.md` is generated from them.
 ///
 /// Each process has one instance. Each test creates its own, so tests share nothing.
 public final class Metrics {
@@ -24,199 +28,324 @@ public final class Metrics {
 
     private static final String OTHER_TENANTS = "(others)";
 
+    private static final Label TENANT =
+            new Label("tenant", "the name of the tenant; `(others)` for all tenants after the first 1,000");
+    private static final Label SIGNAL = new Label("signal", "`logs`, `traces` or `metrics`");
+    private static final Label SOURCE =
+            new Label("source", "`grpc`, `http`, `bulk` (Arrow from exporters) or `kafka`");
+    private static final Label ENDPOINT = new Label("endpoint", "the storage endpoint");
+    private static final Label FOLLOWER =
+            new Label("follower", "`archive`, `metastore`, `handoff`, or `handoff.NAME` for one of several endpoints");
+    private static final Label WINDOW = new Label("window", "`rows` or `requests`");
+    private static final Label NODE = new Label("node", "HOST:PORT of the ingest node");
+    private static final Label TOPIC = new Label("topic", "the Kafka topic");
+
+    /// A label of a metric.
+    ///
+    /// @param values the values that the label takes, in Markdown
+    public record Label(String name, String values) {}
+
+    /// What the reference says about a metric.
+    ///
+    /// @param type `counter`, `gauge` or `histogram`
+    public record Definition(String name, String type, String unit, String help, List<Label> labels) {}
+
     public final PrometheusRegistry registry = new PrometheusRegistry();
+
+    private final List<Definition> definitions = new ArrayList<>();
 
     /// Tenants with their own series.
     private final Set<String> tenants = ConcurrentHashMap.newKeySet();
 
-    public final Counter rowsReceived =
-            counter("openwit_rows_received_total", "Rows decoded by the gateway", "tenant", "signal", "source");
-    public final Counter rowsAccepted =
-            counter("openwit_rows_accepted_total", "New rows written to the WAL", "tenant", "signal", "source");
+    public final Counter rowsReceived = counter(
+            "openwit_rows_received_total", "rows",
+            "Rows that the gateway has decoded, rejected ones included",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsAccepted = counter(
+            "openwit_rows_accepted_total", "rows",
+            "New rows that an ingest node has written to the WAL, as the gateway counts them",
+            TENANT, SIGNAL, SOURCE);
     public final Counter rowsDuplicate = counter(
-            "openwit_rows_duplicate_total", "Rows that repeat a row in the WAL", "tenant", "signal", "source");
+            "openwit_rows_duplicate_total", "rows",
+            "Rows that were acknowledged but are not stored, because they repeat a row in the WAL",
+            TENANT, SIGNAL, SOURCE);
     public final Counter rowsRefused = counter(
-            "openwit_rows_refused_total",
-            "Rows that were decoded but not taken; the client may send them again",
-            "tenant",
-            "signal",
-            "source");
-    public final Counter rowsRejected =
-            counter("openwit_rows_rejected_total", "Rows rejected for their content", "tenant", "signal", "reason");
+            "openwit_rows_refused_total", "rows",
+            "Rows that were decoded but not taken, because the WAL was full, busy or unreachable; the client may"
+                    + " retry",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsRejected = counter(
+            "openwit_rows_rejected_total", "rows",
+            "Rows rejected for their content",
+            TENANT,
+            SIGNAL,
+            new Label("reason", "a reason for rejected rows; `ingest_node`, `malformed`, `too_large`, `unauthenticated` or"
+                            + " `forbidden` if the ingest node has rejected them"));
     public final Counter rowsMended = counter(
-            "openwit_rows_mended_total",
-            "Rows stored after a correction of their content",
-            "tenant",
-            "signal",
-            "reason");
-    public final Counter requestsRefused =
-            counter("openwit_requests_refused_total", "Requests refused as a whole", "source", "reason");
+            "openwit_rows_mended_total", "rows",
+            "Rows that were kept although their content had a flaw; a row counts once for each reason",
+            TENANT,
+            SIGNAL,
+            new Label("reason", "a reason for repaired rows"));
+    public final Counter requestsRefused = counter(
+            "openwit_requests_refused_total", "requests",
+            "Requests refused as a whole",
+            SOURCE,
+            new Label("reason", "`malformed`, `unauthenticated`, `forbidden`, `too_large`, `overload`, `quota`, `stopping`,"
+                            + " `failure` or `internal`; over HTTP also `not_found`, `method`, `origin`,"
+                            + " `unsupported`, `timeout` or `dry_run`"));
     public final Counter quotaRefused = counter(
-            "openwit_quota_refused_total",
+            "openwit_quota_refused_total", "requests",
             "Requests refused because their tenant has reached a quota of the tokens file",
-            "tenant",
-            "quota");
+            TENANT,
+            new Label("quota", "`bytes_per_second`, `rows_per_second` or `connections`"));
     public final Counter requestsNotUnderstood = counter(
-            "openwit_requests_not_understood_total",
+            "openwit_requests_not_understood_total", "requests",
             "Requests that were answered as accepted although no row was found in their content",
-            "tenant",
-            "signal",
-            "source");
-    public final Counter bytesReceived =
-            counter("openwit_bytes_received_total", "Bytes of requests after decompression", "source");
+            TENANT, SIGNAL, SOURCE);
+    public final Counter bytesReceived = counter(
+            "openwit_bytes_received_total", "bytes",
+            "Bytes of requests after decompression",
+            SOURCE);
 
-    public final Counter batches =
-            counter("openwit_ingest_batches_total", "Batches appended to the WAL", "tenant", "signal");
-    public final Counter walBytesWritten =
-            counter("openwit_wal_bytes_written_total", "Bytes appended to the short-term WAL");
-    public final Counter walBytesPrewritten =
-            counter("openwit_wal_bytes_prewritten_total", "Zero bytes written to prepare new segments");
+    public final Counter batches = counter(
+            "openwit_ingest_batches_total", "batches",
+            "Batches appended to the WAL",
+            TENANT, SIGNAL);
+    public final Counter walBytesWritten = counter(
+            "openwit_wal_bytes_written_total", "bytes",
+            "Bytes appended to the short-term WAL");
+    public final Counter walBytesPrewritten = counter(
+            "openwit_wal_bytes_prewritten_total", "bytes",
+            "Zero bytes written to prepare new segments");
     public final Counter walHeadsBytesWritten = counter(
-            "openwit_wal_heads_bytes_written_total",
+            "openwit_wal_heads_bytes_written_total", "bytes",
             "Bytes of heads files, which keep the fingerprints and headers of the short-term WAL without its rows");
-    public final Counter archiveBytesWritten =
-            counter("openwit_archive_bytes_written_total", "Bytes written to the long-term WAL");
-    public final Counter archiveBytesScrubbed =
-            counter("openwit_archive_bytes_scrubbed_total", "Bytes of the archive that were checked in the background");
+    public final Counter archiveBytesWritten = counter(
+            "openwit_archive_bytes_written_total", "bytes",
+            "Bytes written to the archive");
+    public final Counter archiveBytesScrubbed = counter(
+            "openwit_archive_bytes_scrubbed_total", "bytes",
+            "Bytes of the archive that were checked in the background");
     public final Counter deadLetterBytesScrubbed = counter(
-            "openwit_dead_letters_bytes_scrubbed_total", "Bytes of dead letters that were checked in the background");
+            "openwit_dead_letters_bytes_scrubbed_total", "bytes",
+            "Bytes of dead letters that were checked in the background");
     public final Counter archiveBytesCompacted = counter(
-            "openwit_archive_bytes_compacted_total", "Bytes written to merge small archive files into large ones");
-    public final Counter handoffBytesSent =
-            counter("openwit_handoff_bytes_sent_total", "Bytes of batches sent over Flight", "endpoint");
+            "openwit_archive_bytes_compacted_total", "bytes",
+            "Bytes written to merge small archive files into large ones");
+    public final Counter handoffBytesSent = counter(
+            "openwit_handoff_bytes_sent_total", "bytes",
+            "Bytes of batches sent to storage",
+            ENDPOINT);
     public final Counter handoffBatches = counter(
-            "openwit_handoff_batches_total", "Batches sent to storage, by result", "endpoint", "result");
+            "openwit_handoff_batches_total", "batches",
+            "Events in the delivery of batches to storage",
+            ENDPOINT,
+            new Label("result", "`answered`, `resent`, `refused`, `failed` (became a dead letter), `lost` (damaged in the WAL) or"
+                            + " `unknown_answer`"));
     public final Counter deadLetters = counter(
-            "openwit_dead_letters_total",
+            "openwit_dead_letters_total", "letters",
             "Batches, records and requests kept as dead letters because content was rejected",
-            "source",
-            "reason");
+            new Label("source", "as for the rows, or `handoff` for a batch"),
+            new Label("reason", "`unreadable` or `rejected` for input; `transfer`, `read` or `set-aside` for a batch"));
     public final Counter deadLettersDropped = counter(
-            "openwit_dead_letters_dropped_total",
+            "openwit_dead_letters_dropped_total", "requests",
             "Requests whose rejected rows were dropped because the dead letters were full",
-            "source");
-    public final Histogram walWriteMillis = Histogram.builder()
-            .name("wal_write_latency_ms")
-            .help("Milliseconds from the arrival of a batch at the WAL until it is durable")
+            SOURCE);
+    public final Histogram walWriteMillis = histogram(
+                    "wal_write_latency_ms", "milliseconds",
+                    "Milliseconds from the arrival of a batch at the WAL until it is durable")
             .classicUpperBounds(0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10000)
             .register(registry);
-    public final Histogram walForceSeconds = seconds("openwit_wal_force_seconds", "Duration of a force of the WAL");
-    public final Histogram stageSeconds = seconds("openwit_stage_seconds", "Time spent in a stage", "stage");
+    public final Histogram walForceSeconds = seconds(
+            "openwit_wal_force_seconds",
+            "Duration of one force (fsync) of the WAL");
+    public final Histogram stageSeconds = seconds(
+            "openwit_stage_seconds",
+            "Time that a request or a batch spends in a stage",
+            new Label("stage", "the name of a span"));
 
-    public final Gauge followerLagBytes =
-            gauge("openwit_follower_lag_bytes", "WAL bytes that a follower has not processed", "follower");
+    public final Gauge followerLagBytes = gauge(
+            "openwit_follower_lag_bytes", "bytes",
+            "WAL bytes that a follower has not processed",
+            FOLLOWER);
     public final Histogram followerLagSeconds = seconds(
             "openwit_follower_lag_seconds",
             "Time from the arrival of a batch until a follower has processed it",
-            "follower");
-    public final Counter walCorruptGroups =
-            counter("openwit_wal_corrupt_groups_total", "Corrupt groups found below the durable position of the WAL");
+            FOLLOWER);
+    public final Counter walCorruptGroups = counter(
+            "openwit_wal_corrupt_groups_total", "groups",
+            "Corrupt groups found below the durable position of the WAL");
     public final Counter walTailBytesDiscarded = counter(
-            "openwit_wal_tail_bytes_discarded_total", "Bytes of an incomplete last group that were discarded at start");
-    public final Gauge dedupEntries = gauge("openwit_dedup_entries", "Fingerprints in the dedup window", "window");
+            "openwit_wal_tail_bytes_discarded_total", "bytes",
+            "Bytes of an incomplete last group that were discarded at start");
+    public final Gauge dedupEntries = gauge(
+            "openwit_dedup_entries", "fingerprints",
+            "Fingerprints in the dedup window",
+            WINDOW);
     public final Counter dedupEvictedEarly = counter(
-            "openwit_dedup_evicted_early_total",
+            "openwit_dedup_evicted_early_total", "fingerprints",
             "Fingerprints evicted before their time because the dedup window was full",
-            "window");
+            WINDOW);
     public final Gauge dedupWindowSeconds = gauge(
-            "openwit_dedup_window_effective_seconds", "Age of the oldest fingerprint in the dedup window", "window");
+            "openwit_dedup_window_effective_seconds", "seconds",
+            "Age of the oldest fingerprint in the dedup window",
+            WINDOW);
     public final Gauge untoldRequests = gauge(
-            "openwit_untold_requests",
+            "openwit_untold_requests", "requests",
             "Requests that the gateway remembers because their rows may be stored although the client got no success");
-    public final Counter archiveGapBytes =
-            counter("openwit_archive_gap_bytes_total", "WAL bytes that the archive had to skip");
+    public final Counter archiveGapBytes = counter(
+            "openwit_archive_gap_bytes_total", "bytes",
+            "WAL bytes that the archive had to skip");
     public final Gauge memoryPermitsBytes = gauge(
-            "openwit_memory_permits_bytes", "Memory for requests that have no answer yet: used and limit", "state");
-    public final Gauge diskReserveBytes =
-            gauge("openwit_disk_reserve_bytes", "Volume of the WAL: usable, reserved and used by the WAL", "state");
+            "openwit_memory_permits_bytes", "bytes",
+            "Memory for requests that have no answer yet; requests are throttled at the limit",
+            new Label("state", "`used` or `limit`"));
+    public final Gauge diskReserveBytes = gauge(
+            "openwit_disk_reserve_bytes", "bytes",
+            "Space on the volume of the WAL",
+            new Label("state", "`usable` (free), `reserved` (must stay free) or `wal` (used by the WAL)"));
     public final Gauge walSyncOnWrite = gauge(
-            "openwit_wal_sync_on_write", "1 if rows are forced to the disk before they are acknowledged, otherwise 0");
-    public final Gauge walQueueBytes =
-            gauge("openwit_wal_queue_bytes", "Bytes of batches that wait for the WAL writer");
-    public final Gauge openBatches = gauge("openwit_open_batches", "Batches that the gateway is filling");
+            "openwit_wal_sync_on_write", "0 or 1",
+            "1 if rows are forced to the disk before they are acknowledged, otherwise 0");
+    public final Gauge walQueueBytes = gauge(
+            "openwit_wal_queue_bytes", "bytes",
+            "Bytes of batches that wait for the WAL writer");
+    public final Gauge openBatches = gauge(
+            "openwit_open_batches", "batches",
+            "Batches that the gateway is filling");
     public final Counter bulkConnects = counter(
-            "openwit_bulk_connects_total", "Attempts to open a stream to an ingest node, by result", "node", "result");
+            "openwit_bulk_connects_total", "attempts",
+            "Attempts to open a stream to an ingest node, by result",
+            NODE,
+            new Label("result", "`connected` or `failed`"));
     public final Gauge bulkBytesInFlight = gauge(
-            "openwit_bulk_in_flight_bytes", "Bytes of batches sent to an ingest node and not answered yet", "node");
+            "openwit_bulk_in_flight_bytes", "bytes",
+            "Bytes of batches sent to an ingest node and not answered yet",
+            NODE);
     public final Counter reroutes = counter(
-            "openwit_reroutes_total",
+            "openwit_reroutes_total", "batches",
             "Batches that went to another ingest node than the one that knows the repeats of their rows, by reason",
-            "reason");
-    public final Gauge routedNodes =
-            gauge("openwit_routed_nodes", "Ingest nodes to which this gateway sends new rows");
+            new Label("reason", "`node_out` (that node takes no work) or `no_answer`"));
+    public final Gauge routedNodes = gauge(
+            "openwit_routed_nodes", "nodes",
+            "Ingest nodes to which this gateway sends new rows");
     public final Counter routingChanges = counter(
-            "openwit_routing_changes_total",
+            "openwit_routing_changes_total", "changes",
             "Changes of the ingest nodes that take new rows. Repeats of rows from before a change may be stored again");
     public final Gauge bulkQueuedBytes = gauge(
-            "openwit_bulk_queued_bytes", "Bytes of batches received from gateways and not answered yet");
-    public final Gauge alarms = gauge("openwit_alarm", "1 while the alarm is raised, otherwise 0", "alarm");
+            "openwit_bulk_queued_bytes", "bytes",
+            "Bytes of batches received from gateways and not answered yet");
+    public final Gauge alarms = gauge(
+            "openwit_alarm", "0 or 1",
+            "1 while the alarm stands, and 0 after it is cleared; absent until it is first raised",
+            new Label("alarm", "the name of an alarm"));
 
     public final Gauge memoryLimitBytes = gauge(
-            "openwit_memory_limit_bytes", "Most memory that each part of the process may take", "part");
+            "openwit_memory_limit_bytes", "bytes",
+            "Memory that the plan of the process gives to each of its parts",
+            new Label("part", "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql` or `dedup`"));
 
-    public final Counter auditEvents = counter("openwit_audit_events_total", "Events of the audit file", "event");
+    public final Counter auditEvents = counter(
+            "openwit_audit_events_total", "events",
+            "Events of the audit file",
+            new Label("event", "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded` or `file_refused`"));
     public final Counter auditDropped = counter(
-            "openwit_audit_dropped_total", "Events without a line of their own in the audit file, because of a flood");
+            "openwit_audit_dropped_total", "events",
+            "Events without a line of their own in the audit file, because of a flood");
 
     public final Gauge nodesHealthy = gauge(
-            "openwit_nodes_healthy_total",
+            "openwit_nodes_healthy_total", "nodes",
             "Members of the cluster that are alive, as this node sees it; a standalone node counts for several roles",
-            "role");
+            new Label("role", "`gateway`, `ingest`, `storage` or `control`"));
     public final Counter gossipRefused = counter(
-            "openwit_gossip_refused_total", "Packets to the gossip port that came from no member", "reason");
+            "openwit_gossip_refused_total", "packets",
+            "Packets to the gossip port that came from no member",
+            new Label("reason", "`malformed`, `flood`, `secret`, `clock`, `repeated` or `misdirected`"));
 
-    public final Gauge controlLeading =
-            gauge("openwit_control_leading", "1 while this node leads the control plane, otherwise 0");
+    public final Gauge controlLeading = gauge(
+            "openwit_control_leading", "0 or 1",
+            "1 while this node leads the control plane, otherwise 0");
     public final Gauge nodesLeftOut = gauge(
-            "openwit_nodes_left_out",
+            "openwit_nodes_left_out", "nodes",
             "Nodes that get no new work by the plan of the control plane; only its leader has this metric",
-            "reason");
+            new Label("reason", "`draining` or `overloaded`"));
 
-    public final Counter storageBatches =
-            counter("openwit_storage_batches_total", "Batches answered by storage, by result", "signal", "result");
-    public final Counter storageRows = counter("openwit_storage_rows_total", "Rows stored", "signal");
-    public final Counter storageBytesWritten =
-            counter("openwit_storage_bytes_written_total", "Bytes written by storage", "kind");
+    public final Counter storageBatches = counter(
+            "openwit_storage_batches_total", "batches",
+            "Batches answered by storage, by result",
+            SIGNAL,
+            new Label("result", "`stored`, `again` (had it already), `other-node` (had it from another node), `stale-sender`,"
+                            + " `dropped` (older than the retention), `unavailable` or `refused`"));
+    public final Counter storageRows = counter(
+            "openwit_storage_rows_total", "rows",
+            "Rows stored",
+            SIGNAL);
+    public final Counter storageBytesWritten = counter(
+            "openwit_storage_bytes_written_total", "bytes",
+            "Bytes written by storage",
+            new Label("kind", "`landing`, `parquet` or `compacted`"));
     public final Counter storageForces = counter(
-            "openwit_storage_forces_total", "Forces of received batches to the disk; one can cover several batches");
-    public final Gauge storagePendingRows =
-            gauge("openwit_storage_pending_rows", "Rows on the disk that are not yet in Parquet files");
+            "openwit_storage_forces_total", "forces",
+            "Forces of received batches to the disk; one can cover several batches");
+    public final Gauge storagePendingRows = gauge(
+            "openwit_storage_pending_rows", "rows",
+            "Rows on the disk that are not yet in Parquet files");
     public final Gauge storagePendingBatches = gauge(
-            "openwit_storage_pending_batches",
+            "openwit_storage_pending_batches", "batches",
             "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
-    public final Gauge storagePendingSeconds =
-            gauge("openwit_storage_pending_seconds", "Age of the oldest landing file that is not yet in Parquet files");
+    public final Gauge storagePendingSeconds = gauge(
+            "openwit_storage_pending_seconds", "seconds",
+            "Age of the oldest landing file that is not yet in Parquet files");
     public final Gauge storageCopiesInMemory = gauge(
-            "openwit_storage_copies_in_memory_bytes",
+            "openwit_storage_copies_in_memory_bytes", "bytes",
             "Copies of landed rows that queries read from memory, because the disk is full");
-    public final Gauge storageParquetFiles = gauge("openwit_storage_parquet_files", "Parquet files that queries read");
+    public final Gauge storageParquetFiles = gauge(
+            "openwit_storage_parquet_files", "files",
+            "Parquet files that queries read");
     public final Gauge storageLeavingFiles = gauge(
-            "openwit_storage_leaving_files", "Replaced or dropped Parquet files that wait for the end of a query");
-    public final Gauge storageCachedFiles =
-            gauge("openwit_storage_cached_files", "Parquet files whose metadata is in memory");
-    public final Gauge storageGaps =
-            gauge("openwit_storage_gaps", "Damaged files of storage whose rows are neither restored nor given up");
-    public final Counter storageScrubBytes =
-            counter("openwit_storage_scrub_bytes_total", "Bytes of Parquet files that the scrub has found intact");
-    public final Counter storageScrubPasses =
-            counter("openwit_storage_scrub_passes_total", "Passes of the scrub over all files of storage");
+            "openwit_storage_leaving_files", "files",
+            "Replaced or dropped Parquet files that wait for the end of a query");
+    public final Gauge storageCachedFiles = gauge(
+            "openwit_storage_cached_files", "files",
+            "Parquet files whose metadata is in memory");
+    public final Gauge storageGaps = gauge(
+            "openwit_storage_gaps", "files",
+            "Damaged files of storage whose rows are neither restored nor given up");
+    public final Counter storageScrubBytes = counter(
+            "openwit_storage_scrub_bytes_total", "bytes",
+            "Bytes of Parquet files that the scrub has found intact");
+    public final Counter storageScrubPasses = counter(
+            "openwit_storage_scrub_passes_total", "passes",
+            "Passes of the scrub over all files of storage");
 
-    public final Gauge kafkaPartitions =
-            gauge("openwit_kafka_partitions", "Kafka partitions that are assigned to this node");
+    public final Gauge kafkaPartitions = gauge(
+            "openwit_kafka_partitions", "partitions",
+            "Kafka partitions that are assigned to this node");
     public final Gauge kafkaLag = gauge(
-            "openwit_kafka_lag_records", "Records of a partition that are not settled yet", "topic", "partition");
-    public final Counter kafkaRecords =
-            counter("openwit_kafka_records_total", "Kafka records, by result", "topic", "result");
+            "openwit_kafka_lag_records", "records",
+            "Records of a partition that are neither in the WAL nor in the dead letters yet",
+            TOPIC,
+            new Label("partition", "its number"));
+    public final Counter kafkaRecords = counter(
+            "openwit_kafka_records_total", "records",
+            "Kafka records, by result",
+            TOPIC,
+            new Label("result", "`accepted`, `empty` or `dead_letter`"));
     public final Counter kafkaRecordsLost = counter(
-            "openwit_kafka_records_lost_total", "Records that Kafka deleted before they were read", "topic");
+            "openwit_kafka_records_lost_total", "records",
+            "Records that Kafka deleted or damaged before they were read",
+            TOPIC);
     public final Counter kafkaPauses = counter(
-            "openwit_kafka_pauses_total",
+            "openwit_kafka_pauses_total", "pauses",
             "Pauses of a partition before it is read again or from another offset",
-            "topic");
+            TOPIC);
     public final Counter kafkaRebalances = counter(
-            "openwit_kafka_rebalances_total", "Rebalances that assigned partitions to this node or revoked them");
-    public final Histogram kafkaCommitSeconds =
-            seconds("openwit_kafka_commit_seconds", "Duration of a commit of offsets");
+            "openwit_kafka_rebalances_total", "rebalances",
+            "Rebalances that assigned partitions to this node or revoked them");
+    public final Histogram kafkaCommitSeconds = seconds(
+            "openwit_kafka_commit_seconds",
+            "Duration of a commit of offsets");
 
     /// The value of the label `tenant`: the tenant's name, or a common value after the first [#MAX_TENANTS] tenants.
     public String tenant(TenantId tenant) {
@@ -231,22 +360,36 @@ public final class Metrics {
         return name;
     }
 
+    /// All metrics, in the order in which this class declares them.
+    public List<Definition> definitions() {
+        return List.copyOf(definitions);
+    }
+
     /// Creates a counter. The library removes `_total` from the name and adds it again in the output.
-    private Counter counter(String name, String help, String... labels) {
-        return Counter.builder().name(name).help(help).labelNames(labels).register(registry);
+    private Counter counter(String name, String unit, String help, Label... labels) {
+        String[] labelNames = define(name, "counter", unit, help, labels);
+        return Counter.builder().name(name).help(help).labelNames(labelNames).register(registry);
     }
 
-    private Gauge gauge(String name, String help, String... labels) {
-        return Gauge.builder().name(name).help(help).labelNames(labels).register(registry);
+    private Gauge gauge(String name, String unit, String help, Label... labels) {
+        String[] labelNames = define(name, "gauge", unit, help, labels);
+        return Gauge.builder().name(name).help(help).labelNames(labelNames).register(registry);
     }
 
-    private Histogram seconds(String name, String help, String... labels) {
-        return Histogram.builder()
-                .name(name)
-                .help(help)
+    private Histogram seconds(String name, String help, Label... labels) {
+        return histogram(name, "seconds", help, labels)
                 .unit(Unit.SECONDS)
                 .classicUpperBounds(SECONDS)
-                .labelNames(labels)
                 .register(registry);
+    }
+
+    private Histogram.Builder histogram(String name, String unit, String help, Label... labels) {
+        return Histogram.builder().name(name).help(help).labelNames(define(name, "histogram", unit, help, labels));
+    }
+
+    /// Notes the definition of a metric, and returns the names of its labels.
+    private String[] define(String name, String type, String unit, String help, Label... labels) {
+        definitions.add(new Definition(name, type, unit, help, List.of(labels)));
+        return Arrays.stream(labels).map(Label::name).toArray(String[]::new);
     }
 }

@@ -1,30 +1,74 @@
 package io.openwit.telemetry;
 
+import io.openwit.model.MemberRole;
+import java.util.List;
 import java.util.Locale;
 
 /// A stage in the processing of a request or a batch. Its name is the value of the label `stage`, and the name of a
-/// span.
+/// span. `docs/reference/spans.md` is generated from this list.
 public enum Stage {
-    /// From the headers of a request to a known client.
-    AUTHENTICATE,
-    /// From the bytes of a request to columns.
-    DECODE,
-    /// From the first row of a batch until it is sealed.
-    BATCH,
-    /// From the arrival of a batch at the WAL until its outcome is known.
-    APPEND,
-    /// One force of the WAL's file.
-    FORCE,
-    /// The handoff reads headers and chooses the next batches to send.
-    PLAN,
-    /// From DoPut to PutResult for one batch.
-    TRANSFER,
-    /// Storage: from the arrival of a batch until it is on the disk.
-    STORE;
+    AUTHENTICATE(
+            MemberRole.GATEWAY,
+            "Checks the token or the certificate of a request. Fails if the client is refused.",
+            SpanAttribute.TENANT),
+    DECODE(
+            MemberRole.GATEWAY,
+            "Decodes and checks the body of a request, and appends its rows to open batches.",
+            SpanAttribute.TENANT, SpanAttribute.BYTES),
+    BATCH(
+            MemberRole.GATEWAY,
+            "From the first row of a batch until the batch is sealed.",
+            SpanAttribute.TENANT, SpanAttribute.ROWS),
+    APPEND(
+            MemberRole.INGEST,
+            "From the arrival of a batch at the ingest node until its outcome is known. Fails unless the batch is"
+                    + " accepted.",
+            SpanAttribute.TENANT, SpanAttribute.ROWS),
+    FORCE(
+            MemberRole.INGEST,
+            "One force (fsync) of the WAL.",
+            SpanAttribute.BATCHES),
+    PLAN(
+            MemberRole.INGEST,
+            "The handoff turns a batch of the WAL into Flight messages, without its duplicate rows.",
+            SpanAttribute.BATCH_ID, SpanAttribute.SIGNAL),
+    TRANSFER(
+            MemberRole.INGEST,
+            "From sending a batch to storage until storage has answered.",
+            SpanAttribute.BATCH_ID, SpanAttribute.SIGNAL, SpanAttribute.BYTES),
+    STORE(
+            MemberRole.STORAGE,
+            "From the arrival of a batch at storage until it is on the disk.",
+            SpanAttribute.BATCH);
 
     private final String label = name().toLowerCase(Locale.ROOT);
+    private final MemberRole role;
+    private final String meaning;
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+    private final List<SpanAttribute> attributes;
+
+    Stage(MemberRole role, String meaning, SpanAttribute... attributes) {
+        this.role = role;
+        this.meaning = meaning;
+        this.attributes = List.of(attributes);
+    }
 
     public String label() {
         return label;
+    }
+
+    /// The part of a node that runs this stage.
+    public MemberRole role() {
+        return role;
+    }
+
+    public String meaning() {
+        return meaning;
+    }
+
+    /// The attributes that its span may have.
+    public List<SpanAttribute> attributes() {
+        return attributes;
     }
 }

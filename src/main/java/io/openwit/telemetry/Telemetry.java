@@ -88,14 +88,21 @@ public final class Telemetry {
         }
 
         /// Adds an attribute to the span, such as the batch or the tenant. The metric does not have it.
-        public Timing with(String key, String value) {
-            span.setAttribute(key, value);
+        public Timing with(SpanAttribute attribute, String value) {
+            span.setAttribute(keyOf(attribute), value);
             return this;
         }
 
-        public Timing with(String key, long value) {
-            span.setAttribute(key, value);
+        public Timing with(SpanAttribute attribute, long value) {
+            span.setAttribute(keyOf(attribute), value);
             return this;
+        }
+
+        private String keyOf(SpanAttribute attribute) {
+            if (!stage.attributes().contains(attribute)) {
+                throw new IllegalArgumentException("stage " + stage + " does not declare " + attribute);
+            }
+            return attribute.key();
         }
 
         /// Says that [#record] has already counted this stage. [#close] then only ends the span.

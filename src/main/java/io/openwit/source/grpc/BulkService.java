@@ -11,6 +11,7 @@ import io.openwit.gateway.Authentication;
 import io.openwit.gateway.Caller;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Peer;
+import io.openwit.model.GrpcMethod;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.otlp.OtlpAnswers;
 import io.openwit.otlp.RpcStatus;
@@ -25,7 +26,6 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
     /// The label of this service in metrics.
     static final String SOURCE = "bulk";
 
-    private static final String NAME = "openwit.bulk.v1.Bulk";
     private static final String IDEMPOTENCY_KEY = "idempotency-key";
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
 
@@ -44,10 +44,10 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
 
     ServerServiceDefinition definition() {
         MethodDescriptor<InputStream, byte[]> append = MethodDescriptor.newBuilder(RawBytes.REQUEST, RawBytes.RESPONSE)
-                .setFullMethodName(MethodDescriptor.generateFullMethodName(NAME, "Append"))
+                .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
                 .setType(MethodType.BIDI_STREAMING)
                 .build();
-        return ServerServiceDefinition.builder(NAME).addMethod(append, this).build();
+        return ServerServiceDefinition.builder(GrpcMethod.APPEND_ROWS.service()).addMethod(append, this).build();
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.openwit.gateway.Gateway;
+import io.openwit.model.GrpcMethod;
 import io.openwit.model.Signal;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -128,16 +129,12 @@ public final class OtlpGrpcServer implements AutoCloseable {
 
     private static ServerServiceDefinition service(
             Signal signal, Gateway gateway, GrpcConfig config, Failures failures) {
-        String name = switch (signal) {
-            case LOGS -> "opentelemetry.proto.collector.logs.v1.LogsService";
-            case TRACES -> "opentelemetry.proto.collector.trace.v1.TraceService";
-            case METRICS -> "opentelemetry.proto.collector.metrics.v1.MetricsService";
-        };
+        GrpcMethod method = GrpcMethod.export(signal);
         MethodDescriptor<InputStream, byte[]> export = MethodDescriptor.newBuilder(RawBytes.REQUEST, RawBytes.RESPONSE)
-                .setFullMethodName(MethodDescriptor.generateFullMethodName(name, "Export"))
+                .setFullMethodName(method.fullName())
                 .setType(MethodType.UNARY)
                 .build();
-        return ServerServiceDefinition.builder(name)
+        return ServerServiceDefinition.builder(method.service())
                 .addMethod(export, new GrpcExportHandler(gateway, signal, config.maxMessageBytes(), failures))
                 .build();
     }

@@ -68,8 +68,7 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
     /// Most answers are ready within this time. Only after it does the handler watch the client's connection.
     private static final Duration UNWATCHED = Duration.ofMillis(20);
 
-    private static final Map<String, Signal> SIGNALS =
-            Map.of("/v1/logs", Signal.LOGS, "/v1/traces", Signal.TRACES, "/v1/metrics", Signal.METRICS);
+    private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
 
     /// How the `User-Agent` of log shippers begins that may post a single log line as `application/json`: Fluent Bit with
     /// the format `gelf`, and Logstash, whose HTTP client is Manticore. OTLP requests of theirs are read, too.
@@ -248,7 +247,7 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
                     : " or " + HttpAnswer.JSON_TYPE;
             return unsupported("Content-Type must be " + HttpAnswer.PROTOBUF_TYPE + types, true);
         }
-        if (signal != Signal.LOGS && encoding != Encoding.PROTOBUF && encoding != Encoding.JSON) {
+        if (!OtlpPath.takes(signal, encoding)) {
             return unsupported(contentType(request) + " is for logs: POST it to /v1/logs", true);
         }
         boolean json = encoding != Encoding.PROTOBUF;

@@ -15,6 +15,7 @@ import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -235,7 +236,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         if (!lander.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
             return;
         }
-        Telemetry.Timing timing = telemetry.begin(Stage.STORE).with("batch", metadata.id().toString());
+        Telemetry.Timing timing = telemetry.begin(Stage.STORE).with(SpanAttribute.BATCH, metadata.id().toString());
         Arrival arrival;
         try {
             if (metadata.signal() != ofStream) {

@@ -1,0 +1,159 @@
+package io.openwit.admin;
+
+import io.openwit.model.HttpPath;
+import java.util.Arrays;
+import java.util.Optional;
+
+/// The paths of the admin address. [AdminHandler] routes by this table.
+public enum AdminPath {
+    METRICS(
+            "GET", "/metrics",
+            "The metrics of this process.",
+            "Any client. If `observability.prometheus.token_file` is set, only a client with that token.",
+            "The header `Accept: …` chooses between the text formats of Prometheus and OpenMetrics.",
+            "200 with the metrics. 401 without the token. 404 if `observability.prometheus.enabled` is false."),
+    LIVE(
+            "GET", "/health/live",
+            "Whether the process answers at all.",
+            Callers.ANY,
+            "",
+            "200 with `{\"live\": true}`."),
+    READY(
+            "GET", "/health/ready",
+            "Whether the node listens for data, and its alarms.",
+            Callers.ANY,
+            "",
+            "200 if the node is ready, otherwise 503. Both have `ready`, `state`, `node`, `role`, `doors`,"
+                    + " `sync_on_write`, and `alarms` with the `name` and `detail` of each. A full WAL raises an"
+                    + " alarm but causes no 503."),
+    QUERY(
+            "POST", "/api/query",
+            "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",
+            Callers.OWNER,
+            "The body is the statement. `format`: `json` (the default, an array of objects), `csv` or `table`.",
+            "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
+                    + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 413 if"
+                    + " the statement or the answer is too large, or takes too long. 500 if storage fails or lacks"
+                    + " rows. 503 if too many queries run. If a query fails after its answer has begun, the"
+                    + " connection is cut."),
+    BATCHES(
+            "GET", "/api/batches",
+            "Searches for batches, the newest first.",
+            Callers.OWNER,
+            "All optional: `tenant`; `from` (inclusive) and `to` (exclusive), times of arrival such as"
+                    + " `2026-01-31T12:00:00Z`; `state`: `WAL_WRITTEN`, `HANDED_OFF`, `STORED` or `FAILED`; `limit`:"
+                    + " 100 by default, at most 1,000.",
+            "200 with `batches`. 400 for an unknown or malformed parameter. 404 on a node that keeps no metadata. 503"
+                    + " if Postgres is unreachable or another search runs."),
+    BATCH(
+            "GET", "/api/batches/ID",
+            "One batch and how far it has come.",
+            Callers.OWNER,
+            "",
+            "200 with the batch. 400 for a malformed id. 404 if the batch is not known yet or is another tenant's,"
+                    + " and on a node that keeps no metadata. 503 if Postgres is unreachable."),
+    LETTERS(
+            "GET", "/api/deadletters",
+            "The newest dead letters of this node.",
+            Callers.OWNER,
+            "`limit`: letters of each kind, 1 to 1,000; 100 by default.",
+            "200 with `dead_letters`. 400 for another limit. 404 on a node without dead letters. 503 if they cannot"
+                    + " be read."),
+    LETTER(
+            "GET", "/api/deadletters/ID",
+            "One dead letter with its content.",
+            Callers.OWNER,
+            "",
+            "200 with lines of JSON. 404 if the letter does not exist or is another tenant's. 503 if it cannot be"
+                    + " read."),
+    REDRIVE(
+            "POST", "/api/deadletters/redrive",
+            "Sends dead letters again, and removes those that are accepted.",
+            Callers.OWNER,
+            "The body has ids, separated by white space. An empty body means all letters.",
+            "200 with the counts `stored` and `refused`, and `reasons`. 404 if an id is unknown; nothing is sent"
+                    + " then. 413 for too many ids. 503 if the letters cannot be read."),
+    SET_ASIDE(
+            "POST", "/api/deadletters/set-aside",
+            "Moves a batch that waits for storage to the dead letters.",
+            Callers.OWNER,
+            "The body is the id of the batch.",
+            "200 with `id`, also if the batch is a dead letter already. 404 if no such batch waits on this node. 503"
+                    + " if it cannot be moved."),
+    SCHEMAS(
+            "GET", "/api/schemas",
+            "The attribute keys and types that this gateway has seen since its start.",
+            Callers.OWNER,
+            "`signal`: `logs`, `traces` or `metrics`. `tenant`: `default` by default; a tenant's token always gets"
+                    + " its own.",
+            "200 with the keys. 400 without a valid signal or tenant. 404 on a node without a gateway."),
+    KAFKA(
+            "GET", "/api/sources/kafka",
+            "The state of the Kafka consumer and of its partitions.",
+            Callers.OWNER,
+            "",
+            "200 with the state and `partitions`. 404 if the node reads no topic."),
+    CLUSTER(
+            "GET", "/api/cluster",
+            "The members of the cluster, with their state, load and share of the rows.",
+            "Any tenant, or an operator.",
+            "",
+            "200 with the members. A node that belongs to no cluster lists itself."),
+    DRAIN(
+            "POST", "/api/cluster/drain",
+            "Stops giving a node new work. Does not wait until the node is empty.",
+            Callers.OPERATOR,
+            "The body is the name of the node. An empty body means the node that is asked.",
+            "200 with the members. 400 if the node is unknown, or cannot be drained from here. 403 for a tenant's"
+                    + " token or a web page. 503 if Postgres or the disk fails; nothing has changed then."),
+    UNDRAIN(
+            "POST", "/api/cluster/undrain",
+            "Lets a drained node take work again.",
+            Callers.OPERATOR,
+            "As for `/api/cluster/drain`.",
+            "As for `/api/cluster/drain`.");
+
+    private static final String ID = "ID";
+
+    @SuppressWarnings("ImmutableEnumChecker") // A record of strings is immutable.
+    private final HttpPath definition;
+
+    /// Texts that several paths share. An enum's constants cannot use its own static fields.
+    private static final class Callers {
+        static final String ANY = "Any client, without a token.";
+        static final String OWNER = "A tenant for its own data, or an operator.";
+        static final String OPERATOR =
+                "An operator. A request with the header `Origin: …` is refused, so that no web page can make it.";
+    }
+
+    AdminPath(String method, String path, String purpose, String callers, String parameters, String answers) {
+        definition = new HttpPath(method, path, purpose, callers, parameters, answers);
+    }
+
+    /// The entry for the path of a request. An exact match goes before a path that ends with an id.
+    static Optional<AdminPath> of(String requested) {
+        return Arrays.stream(values())
+                .filter(entry -> entry.path().equals(requested))
+                .findFirst()
+                .or(() -> Arrays.stream(values())
+                        .filter(entry -> entry.path().endsWith(ID) && requested.startsWith(entry.beforeId()))
+                        .findFirst());
+    }
+
+    public HttpPath definition() {
+        return definition;
+    }
+
+    String path() {
+        return definition.path();
+    }
+
+    /// The text in place of `ID`, in a path for which [#of] returns this entry.
+    String idIn(String requested) {
+        return requested.substring(beforeId().length());
+    }
+
+    private String beforeId() {
+        return path().substring(0, path().length() - ID.length());
+    }
+}

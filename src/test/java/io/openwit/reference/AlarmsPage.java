@@ -1,0 +1,39 @@
+package io.openwit.reference;
+
+import static io.openwit.reference.PageText.code;
+
+import io.openwit.telemetry.Alarm;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The alarms, from [Alarm].
+final class AlarmsPage implements Page {
+    @Override
+    public Path path() {
+        return Path.of("docs/reference/alarms.md");
+    }
+
+    @Override
+    public Stream<String> names() {
+        return Stream.of(Alarm.values()).map(alarm -> "alarm " + alarm.label());
+    }
+
+    @Override
+    public String text() {
+        return new PageText("Alarms", "Alarm.java")
+                .paragraph("""
+                        `GET :9600/health/ready` lists the alarms that stand, each with what is wrong, where, and why.
+                        The log has one line when an alarm is raised, and one when it is cleared.
+                        The metric `openwit_alarm{alarm="…"}` is 1 while an alarm stands.
+                        `DATA_DIR` is the value of `node.data_dir`.
+                        """)
+                .table(
+                        List.of("alarm", "what it means", "what to do"),
+                        Stream.of(Alarm.values())
+                                .sorted(Comparator.comparing(Alarm::label))
+                                .map(alarm -> List.of(code(alarm.label()), alarm.meaning(), alarm.remedy())))
+                .toString();
+    }
+}

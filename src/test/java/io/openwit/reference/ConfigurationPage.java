@@ -1,0 +1,60 @@
+package io.openwit.reference;
+
+import static io.openwit.reference.PageText.code;
+import static io.openwit.reference.PageText.plain;
+
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The configuration keys, from [ConfigKeys].
+final class ConfigurationPage implements Page {
+    @Override
+    public Path path() {
+        return Path.of("docs/reference/configuration.md");
+    }
+
+    @Override
+    public Stream<String> names() {
+        return ConfigKeys.names().stream().map(name -> "key " + name);
+    }
+
+    @Override
+    public String text() {
+        PageText page = new PageText("Configuration keys", "ConfigKeys.java")
+                .paragraph("""
+                        A node reads these keys from the YAML file of `--config`, and from `--set KEY=VALUE`, which overrides the file.
+                        [openwit.example.yaml](../openwit.example.yaml) is such a file, with every default.
+                        `./openwit config check FILE` finds mistakes before a start; an unknown key is a mistake.
+                        `./openwit config show --config FILE` prints every value and where it came from.
+
+                        Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d.
+                        `${VAR}` and `${VAR:-default}` insert environment variables.
+                        A changed value needs a restart, except where it says "read again when the file changes".
+                        A running node also notices new content in tokens files, certificate files and the other files marked "read again".
+                        """);
+        ConfigKeys.all().stream()
+                .collect(Collectors.groupingBy(key -> key.name().split("\\.")[0], LinkedHashMap::new, Collectors.toList()))
+                .forEach((section, keys) -> page.heading(2, section)
+                        .table(List.of("key", "default", "meaning", "values"), keys.stream().map(ConfigurationPage::row)));
+        return page.toString();
+    }
+
+    private static List<String> row(ConfigKey<?> key) {
+        String value = defaultOf(key);
+        return List.of(
+                code(key.name()),
+                value.isEmpty() ? "" : code(value),
+                (key.effective() ? "" : "has no effect: ") + plain(key.doc()),
+                plain(key.type().form()));
+    }
+
+    /// The default as an operator would write it; empty if the key is not set, or if the default depends on the host.
+    static <T> String defaultOf(ConfigKey<T> key) {
+        return key.isPattern() || key.equals(ConfigKeys.NODE_ID_KEY) ? "" : key.type().writer().apply(key.defaultValue());
+    }
+}

@@ -1,0 +1,81 @@
+package io.openwit.reference;
+
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// A configuration file with every key that has an effect, from [ConfigKeys].
+final class ExampleConfiguration implements Page {
+    private static final int WIDTH = 120;
+
+    private static final String HEAD = """
+            # The configuration of OpenWit: every key that has an effect, with its default. A node starts with this file as it is,
+            # and also with a file that has only the keys you change.
+            #
+            #   openwit config check FILE          finds mistakes before a start; an unknown key is a mistake
+            #   openwit config show --config FILE  prints every value and where it came from
+            #
+            # Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d. ${VAR} and ${VAR:-default}
+            # insert environment variables. "" means that the key is not set.
+            #
+            # In the repository, this file is generated from ConfigKeys.java.
+            """;
+
+    @Override
+    public Path path() {
+        return Path.of("docs/openwit.example.yaml");
+    }
+
+    @Override
+    public Stream<String> names() {
+        return Stream.empty();
+    }
+
+    @Override
+    public String text() {
+        StringBuilder yaml = new StringBuilder(HEAD);
+        section(yaml, ConfigKeys.all().stream().filter(ConfigKey::effective).toList(), 0);
+        return yaml.toString();
+    }
+
+    /// @param keys share the first `depth` parts of their names
+    private static void section(StringBuilder yaml, List<ConfigKey<?>> keys, int depth) {
+        String indent = "  ".repeat(depth);
+        Map<String, List<ConfigKey<?>>> entries = keys.stream()
+                .collect(Collectors.groupingBy(key -> parts(key).get(depth), LinkedHashMap::new, Collectors.toList()));
+        entries.forEach((name, below) -> {
+            ConfigKey<?> first = below.getFirst();
+            if (parts(first).size() > depth + 1) {
+                yaml.append(depth == 0 ? "\n" : indent).append(name).append(":\n");
+                section(yaml, below, depth + 1);
+            } else {
+                comment(yaml, indent, first.doc());
+                yaml.append(indent).append(name).append(": ").append(valueOf(first)).append('\n');
+            }
+        });
+    }
+
+    /// The parts of a key's name, up to a wildcard.
+    private static List<String> parts(ConfigKey<?> key) {
+        return List.of(key.name().replaceFirst("\\.<.*", "").split("\\."));
+    }
+
+    private static String valueOf(ConfigKey<?> key) {
+        if (key.isPattern()) {
+            return "{}";
+        }
+        String value = ConfigurationPage.defaultOf(key);
+        return value.isEmpty() ? "\"\"" : value;
+    }
+
+    private static void comment(StringBuilder yaml, String indent, String text) {
+        Pattern line = Pattern.compile("(.{1," + (WIDTH - indent.length() - 2) + "})(?: |$)");
+        line.matcher(text).results().forEach(words -> yaml.append(indent + "# " + words.group(1) + "\n"));
+    }
+}

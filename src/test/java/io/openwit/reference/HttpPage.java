@@ -1,0 +1,91 @@
+package io.openwit.reference;
+
+import static io.openwit.reference.PageText.code;
+
+import io.openwit.admin.AdminPath;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import io.openwit.model.GrpcMethod;
+import io.openwit.model.HttpPath;
+import io.openwit.source.http.OtlpPath;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// The HTTP paths and the gRPC methods, from [OtlpPath], [AdminPath] and [GrpcMethod].
+final class HttpPage implements Page {
+    private static final int MAX_REPEATED = 120;
+
+    private final List<HttpPath> otlp = Stream.of(OtlpPath.values()).map(OtlpPath::definition).toList();
+    private final List<HttpPath> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
+
+    @Override
+    public Path path() {
+        return Path.of("docs/reference/http.md");
+    }
+
+    @Override
+    public Stream<String> names() {
+        return Stream.concat(
+                Stream.concat(otlp.stream(), admin.stream()).map(path -> "path " + path.method() + " " + path.path()),
+                Stream.of(GrpcMethod.values()).map(method -> "grpc " + method.portKey() + " " + method.fullName()));
+    }
+
+    @Override
+    public String text() {
+        PageText page = new PageText("HTTP paths and gRPC methods", "OtlpPath.java, AdminPath.java and GrpcMethod.java")
+                .paragraph("""
+                        A client sends its token as `Authorization: Bearer TOKEN`.
+                        For OTLP and `/api`, the header of `security.authentication.token_header` or a client certificate also works.
+                        An unknown path gets 404, and another method 405.
+                        """)
+                .heading(2, "OTLP over HTTP")
+                .paragraph("Port " + port(ConfigKeys.HTTP_PORT.name()) + ", on the roles standalone and gateway.");
+        describe(page, otlp);
+        page.heading(2, "The admin port")
+                .paragraph("Port " + port(ConfigKeys.ADMIN_PORT.name()) + ", on every role.\n" + """
+                        An *operator* is a client with the token of `admin.token_file`.
+                        Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.
+
+                        A path below `/api` answers 401 without a valid token.
+                        Every path answers 503 if too many requests are in flight; `/metrics` and `/health` have a limit of their own.
+                        An error has the body `{"error": "…"}`. `HEAD` works wherever `GET` does.
+                        """);
+        describe(page, admin);
+        return page.heading(2, "gRPC")
+                .table(
+                        List.of("method", "port", "who may call it", "what it does"),
+                        Stream.of(GrpcMethod.values()).map(method ->
+                                List.of(code(method.fullName()), port(method.portKey()), method.callers(), method.purpose())))
+                .paragraph("""
+                        An export is refused with `INVALID_ARGUMENT`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, or with `RESOURCE_EXHAUSTED` if it is too large.
+                        A client should retry after `UNAVAILABLE`, and after `RESOURCE_EXHAUSTED` with a `RetryInfo`, which a quota causes.
+                        """)
+                .toString();
+    }
+
+    private static void describe(PageText page, List<HttpPath> paths) {
+        for (HttpPath path : paths) {
+            page.heading(3, path.method() + " " + path.path())
+                    .paragraph(path.purpose())
+                    .paragraph(item("Who", HttpPath::callers, path, paths)
+                            + item("Parameters", HttpPath::parameters, path, paths)
+                            + item("Answers", HttpPath::answers, path, paths));
+        }
+    }
+
+    /// One line about a path. It refers to an earlier path instead of repeating a long text.
+    private static String item(String title, Function<HttpPath, String> part, HttpPath path, List<HttpPath> paths) {
+        String text = part.apply(path);
+        HttpPath first = paths.stream().filter(other -> part.apply(other).equals(text)).findFirst().orElseThrow();
+        String shown = first.equals(path) || text.length() <= MAX_REPEATED ? text : "As for " + code(first.path()) + ".";
+        return text.isEmpty() ? "" : "- **" + title + ":** " + shown + "\n";
+    }
+
+    /// The default port of a key, and the key.
+    private static String port(String name) {
+        ConfigKey<?> key = ConfigKeys.all().stream().filter(each -> each.matches(name)).findFirst().orElseThrow();
+        return ConfigurationPage.defaultOf(key).replaceFirst(".*:", "") + " (" + code(name) + ")";
+    }
+}
