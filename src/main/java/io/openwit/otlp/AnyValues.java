@@ -146,20 +146,6 @@ public final class AnyValues {
         return letter == 's' || letter == 'x' || isNested(letter);
     }
 
-    /// The name of a type for people.
-    static String typeName(byte letter) {
-        return switch (letter) {
-            case 's' -> "string";
-            case 'i' -> "int";
-            case 'd' -> "double";
-            case 'b' -> "bool";
-            case 'x' -> "bytes";
-            case 'a' -> "array";
-            case 'k' -> "kvlist";
-            default -> "unset";
-        };
-    }
-
     static boolean isNested(byte letter) {
         return letter == 'a' || letter == 'k';
     }
@@ -332,7 +318,7 @@ public final class AnyValues {
         }
         byte[] hash = row.hashedValues.of(kind, isNested(kind) ? Slice.of(from, text.size() - from) : hashed, text);
         text.truncate(from);
-        escaped(hash, 0, HashedValues.LENGTH, text);
+        escaped(hash, 0, TextHashes.LENGTH, text);
     }
 
     /// Writes the open value as JSON. It is neither an array nor a kvlist.

@@ -181,7 +181,7 @@ final class AttributeLists {
             boolean isHashed = KeyRule.isHashed(table.keysOf[0].names().target(place));
             if (isHashed && table.letters[at] != 'n') {
                 byte[] hash = row.hashedValues.of(table.letters[at], table.contents[at], table.texts);
-                column.append(hash, 0, HashedValues.LENGTH);
+                column.append(hash, 0, TextHashes.LENGTH);
                 return;
             }
             if (table.letters[at] == 's') {

@@ -295,7 +295,7 @@ final class AttributeStore {
             }
             if (KeyRule.isHashed(target) && letter != 'n') {
                 byte[] hash = row.hashedValues.of(letter, content, texts);
-                map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, HashedValues.LENGTH));
+                map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, TextHashes.LENGTH));
             } else {
                 store(letter, content, owner, map, mapsFrom[i] + entry);
             }

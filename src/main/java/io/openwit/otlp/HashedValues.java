@@ -1,133 +1,44 @@
 package io.openwit.otlp;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Slice;
-import io.openwit.columnar.Utf8;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
-import java.util.HexFormat;
 
-/// Replaces values by the lower-case hexadecimal SHA-256 of their text. The hashes of the latest values are cached,
-/// because most values repeat. Not thread-safe.
+/// Replaces the values of a request by the hashes of their texts. Not thread-safe.
 final class HashedValues {
-    /// Number of hexadecimal digits of a hash.
-    static final int LENGTH = 64;
-
-    private static final int SLOTS = 1024;
-
-    /// Longer texts are not cached.
-    private static final int MAX_CACHED_BYTES = 256;
-
-    private static final byte[] NOTHING = {};
+    final TextHashes hashes = new TextHashes();
 
     private final RowState row;
-    private final MessageDigest digest;
-
-    /// Whether strings that already are hashes are kept as they are.
-    private boolean keepsHashes;
-
-    /// For each slot: a text, and its hash followed by [Bytes#SLACK] bytes.
-    private final byte[][] texts = new byte[SLOTS][];
-
-    private final byte[][] hashes = new byte[SLOTS][];
 
     HashedValues(RowState row) {
         this.row = row;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
-        Arrays.fill(texts, NOTHING);
-        Arrays.fill(hashes, NOTHING);
-    }
-
-    /// Sets whether strings that already have the form of a hash are kept. That is right only for requests whose values
-    /// OpenWit itself has hashed.
-    void keepHashes(boolean kept) {
-        keepsHashes = kept;
     }
 
     /// Whether a value is a hash that is kept.
     boolean isKept(byte letter, long content) {
-        return letter == 's' && isKept(row.wire.bytes(), content);
-    }
-
-    private boolean isKept(byte[] source, long content) {
-        if (!keepsHashes || Slice.length(content) != LENGTH) {
-            return false;
-        }
-        for (int i = Slice.at(content); i < Slice.end(content); i++) {
-            if ((source[i] < '0' || source[i] > '9') && (source[i] < 'a' || source[i] > 'f')) {
-                return false;
-            }
-        }
-        return true;
+        return letter == 's' && hashes.isKept(row.wire.bytes(), content);
     }
 
     /// Returns the hash of a value's text, as it would be stored without the rule.
     ///
     /// @param letter with `content`: the value, as in [ListValues]; it is not unset
     /// @param texts holds the JSON of nested values; also used as scratch space
-    /// @return [#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
+    /// @return [TextHashes#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
     byte[] of(byte letter, long content, Bytes texts) {
         if (isKept(letter, content)) {
             int at = Slice.at(content);
-            return Arrays.copyOfRange(row.wire.bytes(), at, at + LENGTH + Bytes.SLACK);
+            return Arrays.copyOfRange(row.wire.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
         }
         if (letter == 's') {
-            return of(row.wire.bytes(), Slice.at(content), row.kept(letter, content));
+            return hashes.of(row.wire.bytes(), Slice.at(content), row.kept(letter, content));
         }
         if (AnyValues.isNested(letter)) {
-            return of(texts.array(), Slice.at(content), Slice.length(content));
+            return hashes.of(texts.array(), Slice.at(content), Slice.length(content));
         }
         int from = texts.size();
         row.values.text(letter, letter == 'x' ? row.keptBytes(content) : content, texts);
-        byte[] hash = of(texts.array(), from, texts.size() - from);
+        byte[] hash = hashes.of(texts.array(), from, texts.size() - from);
         texts.truncate(from);
         return hash;
-    }
-
-    /// Returns the hash of a value that was found in a text.
-    ///
-    /// @return begins with [#LENGTH] digits; must not be changed
-    byte[] ofText(byte[] value) {
-        byte[] padded = Arrays.copyOf(value, value.length + Bytes.SLACK);
-        return isKept(padded, Slice.of(0, value.length)) ? padded : of(padded, 0, value.length);
-    }
-
-    /// Returns the hash of a text. Invalid UTF-8 is mended first, as it is for a text that is stored.
-    private byte[] of(byte[] source, int from, int length) {
-        int slot = slot(source, from, length);
-        if (hashes[slot].length > 0 && Arrays.equals(texts[slot], 0, texts[slot].length, source, from, from + length)) {
-            return hashes[slot];
-        }
-        byte[] hash = hash(source, from, length);
-        if (length <= MAX_CACHED_BYTES) {
-            texts[slot] = Arrays.copyOfRange(source, from, from + length);
-            hashes[slot] = hash;
-        }
-        return hash;
-    }
-
-    private byte[] hash(byte[] source, int from, int length) {
-        if (Utf8.isValid(source, from, length)) {
-            digest.update(source, from, length);
-        } else {
-            digest.update(Utf8.mended(source, from, length));
-        }
-        byte[] hex = HexFormat.of().formatHex(digest.digest()).getBytes(US_ASCII);
-        return Arrays.copyOf(hex, LENGTH + Bytes.SLACK);
-    }
-
-    private static int slot(byte[] source, int from, int length) {
-        int hash = length;
-        for (int i = from; i < from + Math.min(length, MAX_CACHED_BYTES); i++) {
-            hash = hash * 31 + source[i];
-        }
-        return (hash * 0x9E3779B9) >>> 22;
     }
 }

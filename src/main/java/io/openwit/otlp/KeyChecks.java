@@ -95,7 +95,7 @@ final class KeyChecks {
     }
 
     private static String missing(String key, byte letter) {
-        return "attribute " + shown(key) + ": expected " + AnyValues.typeName(letter) + ", found none";
+        return "attribute " + shown(key) + ": expected " + TypeNames.of(letter) + ", found none";
     }
 
     private String unknown(RowSchema schema) {
@@ -178,11 +178,11 @@ final class KeyChecks {
         String expectation =
                 switch (reason) {
                     case ATTRIBUTE_VALUE -> "one of " + shown(String.join(", ", its == null ? List.of() : its.values()));
-                    case TYPE_CONFLICT -> AnyValues.typeName(tally.firstType(i, found)) + " as before";
-                    default -> AnyValues.typeName(expected[i]);
+                    case TYPE_CONFLICT -> TypeNames.of(tally.firstType(i, found)) + " as before";
+                    default -> TypeNames.of(expected[i]);
                 };
         String another = reason == RejectReason.ATTRIBUTE_VALUE ? "another " : "";
         return "attribute " + shown(keys[i]) + ": expected " + expectation + ", found " + another
-                + AnyValues.typeName(found);
+                + TypeNames.of(found);
     }
 }

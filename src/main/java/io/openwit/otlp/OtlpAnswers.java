@@ -121,19 +121,7 @@ public final class OtlpAnswers {
     }
 
     private static String notice(Accepted accepted) {
-        return shortened(accepted.notice(), MAX_REASON_CHARS);
-    }
-
-    /// Cuts a text to `maxChars` characters, the last of which is then `…`. A surrogate pair is never split.
-    static String shortened(String text, int maxChars) {
-        if (text.length() <= maxChars) {
-            return text;
-        }
-        int end = maxChars - 1;
-        if (Character.isHighSurrogate(text.charAt(end - 1))) {
-            end--;
-        }
-        return text.substring(0, end) + "…";
+        return ShortText.of(accepted.notice(), MAX_REASON_CHARS);
     }
 
     private static void quote(StringBuilder json, String text) {

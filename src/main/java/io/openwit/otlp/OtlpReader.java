@@ -80,7 +80,7 @@ public final class OtlpReader {
     /// Sets whether values that must be hashed may already be hashes, as in a request from [RejectedRows]. The default
     /// is false.
     public void keepHashes(boolean kept) {
-        row.hashedValues.keepHashes(kept);
+        row.hashedValues.hashes.keepHashes(kept);
     }
 
     /// Sets the time for log records that have none, unless it is out of range. It is no part of their fingerprints.

@@ -39,7 +39,7 @@ final class RedactedCopy {
 
     void rules(RowRules next, boolean keepsHashes) {
         row.rules.set(next);
-        row.hashedValues.keepHashes(keepsHashes);
+        row.hashedValues.hashes.keepHashes(keepsHashes);
         ofRows = row.rules.ofRows();
         ofOthers = row.rules.ofOthers();
     }
@@ -68,7 +68,8 @@ final class RedactedCopy {
         Secrets secrets = row.rules.secrets();
         Bytes redacted = secrets.isEmpty()
                 ? null
-                : RedactedJson.ofRefused(secrets, row.hashedValues, text, Slice.at(line), Slice.end(line), maxBytes);
+                : RedactedJson.ofRefused(
+                        secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
         if (redacted == null) {
             out.write(text, Slice.at(line), Slice.length(line));
         } else {

@@ -40,7 +40,7 @@ final class RedactedJson {
     ///
     /// @param hashes null if the secrets are only counted
     /// @param isRefused see [#ofRefused]
-    private record Search(Secrets secrets, @Nullable HashedValues hashes, boolean isRefused) {}
+    private record Search(Secrets secrets, @Nullable TextHashes hashes, boolean isRefused) {}
 
     private final Search search;
     private final byte[] text;
@@ -83,7 +83,7 @@ final class RedactedJson {
     /// @param owner the verdict on the key whose value the text is
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
     static @Nullable Bytes of(
-            Secrets secrets, HashedValues hashes, Verdict owner, byte[] text, int from, int end, int maxBytes) {
+            Secrets secrets, TextHashes hashes, Verdict owner, byte[] text, int from, int end, int maxBytes) {
         return copy(new Search(secrets, hashes, false), owner, text, from, end, maxBytes);
     }
 
@@ -91,7 +91,7 @@ final class RedactedJson {
     /// attributes. The input may also be a request in OTLP/JSON, where `key` and `value` are members side by side. The
     /// `value` of a secret is left out.
     static @Nullable Bytes ofRefused(
-            Secrets secrets, HashedValues hashes, byte[] text, int from, int end, int maxBytes) {
+            Secrets secrets, TextHashes hashes, byte[] text, int from, int end, int maxBytes) {
         return copy(new Search(secrets, hashes, true), Secrets.KEPT, text, from, end, maxBytes);
     }
 
@@ -234,7 +234,7 @@ final class RedactedJson {
         if (search.hashes == null) {
             return replace(value, behind, NOTHING);
         }
-        String hash = new String(search.hashes.ofText(content), 0, HashedValues.LENGTH, US_ASCII);
+        String hash = new String(search.hashes.ofText(content), 0, TextHashes.LENGTH, US_ASCII);
         return replace(value, behind, ('"' + hash + '"').getBytes(US_ASCII));
     }
 

@@ -56,7 +56,7 @@ final class RedactedValues {
         texts.truncate(0);
         out.putTag(VALUE);
         int start = out.openShort();
-        sized(STRING, hash, Slice.of(0, HashedValues.LENGTH), out);
+        sized(STRING, hash, Slice.of(0, TextHashes.LENGTH), out);
         out.closeShort(start);
     }
 

@@ -300,7 +300,8 @@ final class RowState {
         return owner == null || !mayHaveKeys(text)
                 ? null
                 : RedactedJson.of(
-                        rules.secrets(), hashedValues, owner, wire.bytes(), Slice.at(text), Slice.end(text), maxBytes);
+                        rules.secrets(), hashedValues.hashes, owner, wire.bytes(), Slice.at(text), Slice.end(text),
+                        maxBytes);
     }
 
     /// Number of bytes that are stored of a result of [#redacted].

@@ -44,7 +44,7 @@ public final class SeenKey {
 
     /// The type of the key's first value; empty if all values were unset.
     public String firstType() {
-        return first.get() == 0 ? "" : AnyValues.typeName((byte) first.get());
+        return first.get() == 0 ? "" : TypeNames.of((byte) first.get());
     }
 
     /// Number of values by the name of their type.
@@ -52,7 +52,7 @@ public final class SeenKey {
         Map<String, Long> found = new TreeMap<>();
         for (int i = 0; i < LETTERS.length(); i++) {
             if (counts.get(i) > 0) {
-                found.put(AnyValues.typeName((byte) LETTERS.charAt(i)), counts.get(i));
+                found.put(TypeNames.of((byte) LETTERS.charAt(i)), counts.get(i));
             }
         }
         return found;

@@ -36,7 +36,7 @@ public final class UnknownFields {
     }
 
     private void add(String name) {
-        String shown = OtlpAnswers.shortened(name, MAX_NAME_CHARS);
+        String shown = ShortText.of(name, MAX_NAME_CHARS);
         if (!names.contains(shown)) {
             names.add(shown);
         }

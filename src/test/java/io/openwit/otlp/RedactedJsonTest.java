@@ -22,7 +22,7 @@ class RedactedJsonTest {
     private final Random random = new Random(SEED);
     private final Secrets secrets = new Secrets(new RowRules(
             Optional.empty(), false, new Normalisation(List.of("pin"), List.of("mail"), Map.of(), KeyCase.KEEP, true)));
-    private final HashedValues hashes = new RowState(ReaderLimits.DEFAULT, Reading.KEY).hashedValues;
+    private final TextHashes hashes = new TextHashes();
 
     /// A value as it is sent, and as it must be stored.
     private record Drawn(String sent, String stored) {}
@@ -131,7 +131,7 @@ class RedactedJsonTest {
                 case 0 -> sent.add("\"pin\" : [" + inner.sent + ",\"" + SECRET + "\"]");
                 case 1 -> {
                     sent.add("\"mail\":\"" + SECRET + "\"");
-                    String hash = new String(hashes.ofText(SECRET.getBytes(UTF_8)), 0, HashedValues.LENGTH, UTF_8);
+                    String hash = new String(hashes.ofText(SECRET.getBytes(UTF_8)), 0, TextHashes.LENGTH, UTF_8);
                     stored.add("\"mail\":\"" + hash + "\"");
                 }
                 case 2 -> {
