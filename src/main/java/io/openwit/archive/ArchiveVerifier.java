@@ -2,9 +2,9 @@ package io.openwit.archive;
 
 import io.openwit.archive.ArchiveStream.Key;
 import io.openwit.archive.CatalogueEntry.Archived;
-import io.openwit.columnar.BatchOpener;
 import io.openwit.columnar.Schemas;
-import io.openwit.columnar.SealedMessages;
+import io.openwit.columnar.read.BatchOpener;
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.handoff.UniqueRows;
 import io.openwit.model.MalformedBatchException;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.openwit.archive;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.archive.CatalogueEntry.Archived;
-import io.openwit.columnar.NoteMessage;
+import io.openwit.columnar.read.NoteMessage;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;

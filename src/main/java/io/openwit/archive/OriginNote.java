@@ -1,6 +1,6 @@
 package io.openwit.archive;
 
-import io.openwit.columnar.NoteMessage;
+import io.openwit.columnar.read.NoteMessage;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Origin;
 import io.openwit.model.Signal;

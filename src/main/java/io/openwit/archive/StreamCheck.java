@@ -1,7 +1,7 @@
 package io.openwit.archive;
 
-import io.openwit.columnar.NoteMessage;
 import io.openwit.columnar.Schemas;
+import io.openwit.columnar.read.NoteMessage;
 import io.openwit.disk.Disk;
 import io.openwit.model.MalformedBatchException;
 import java.io.IOException;

@@ -1,21 +1,21 @@
 package io.openwit.bench;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.load.OtlpGenerator;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.OtlpReader;
 import io.openwit.otlp.PartTarget;
-import io.openwit.otlp.ReadResult;
-import io.openwit.otlp.ReaderLimits;
-import io.openwit.otlp.RowRules;
-import io.openwit.otlp.SeenKeys;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
+import io.openwit.otlp.rules.SeenKeys;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.openwit.bench;
 
 import com.sun.management.ThreadMXBean;
-import io.openwit.columnar.Bytes;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;

@@ -3,7 +3,7 @@ package io.openwit.bench;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.gateway.Token;
+import io.openwit.gateway.access.Token;
 import io.openwit.load.Latency;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadOptions.Protocol;

@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.gateway.Token;
+import io.openwit.gateway.access.Token;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.process.CommandException;

@@ -2,13 +2,13 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.write.OtlpWriter;
 import io.openwit.otlp.write.RowJson;
 import io.openwit.wal.WalVerifier.BatchReader;

@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.BatchHeader.SourceRange;

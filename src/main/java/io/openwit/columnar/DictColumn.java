@@ -1,5 +1,7 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Ints;
+import io.openwit.columnar.bytes.Slice;
 import java.util.List;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.DictionaryEncoding;

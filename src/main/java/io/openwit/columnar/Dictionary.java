@@ -1,5 +1,11 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Ints;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Longs;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 

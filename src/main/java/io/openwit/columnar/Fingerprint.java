@@ -1,5 +1,7 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.FingerprintKey;
 
 /// A keyed 128-bit hash, which is fed block by block. Its definition has version 1 and must not change.

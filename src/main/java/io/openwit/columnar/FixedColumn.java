@@ -1,5 +1,8 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Longs;
+import io.openwit.columnar.bytes.Slice;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;

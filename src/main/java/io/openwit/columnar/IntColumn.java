@@ -1,5 +1,6 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Ints;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 

@@ -1,5 +1,6 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Ints;
 import java.util.List;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.ArrowType;

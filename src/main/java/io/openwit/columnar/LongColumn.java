@@ -1,5 +1,6 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Longs;
 import org.apache.arrow.vector.types.FloatingPointPrecision;
 import org.apache.arrow.vector.types.TimeUnit;
 import org.apache.arrow.vector.types.pojo.ArrowType;

@@ -1,5 +1,6 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Ints;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.arrow.vector.complex.MapVector;

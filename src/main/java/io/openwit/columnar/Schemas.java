@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import java.nio.ByteBuffer;

@@ -4,6 +4,10 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import com.github.luben.zstd.Zstd;
 import com.google.flatbuffers.FlatBufferBuilder;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Ints;
+import io.openwit.columnar.bytes.Longs;
+import io.openwit.columnar.codec.Lz4Frame;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntFunction;
@@ -75,7 +79,7 @@ public final class Sealer {
         this.memory = memory;
     }
 
-    void begin() {
+    public void begin() {
         out.truncate(0);
         beginMessage();
     }
@@ -87,7 +91,7 @@ public final class Sealer {
     }
 
     /// Adds the next column to the message.
-    void node(int length, int nulls) {
+    public void node(int length, int nulls) {
         if (nodeCount == nodes.length) {
             nodes = Arrays.copyOf(nodes, nodeCount * 2);
         }
@@ -117,7 +121,7 @@ public final class Sealer {
         buffer(scratch.array, 0, 0);
     }
 
-    void buffer(byte[] bytes, int from, int length) {
+    public void buffer(byte[] bytes, int from, int length) {
         int at = body.size();
         if (length > 0) {
             switch (codec) {
@@ -157,13 +161,13 @@ public final class Sealer {
         }
     }
 
-    void endDictionary(long id, int rows) {
+    public void endDictionary(long id, int rows) {
         flat.clear();
         int batch = recordBatch(rows);
         message(MessageHeader.DictionaryBatch, DictionaryBatch.createDictionaryBatch(flat, id, batch, false));
     }
 
-    void endRecord(int rows) {
+    public void endRecord(int rows) {
         flat.clear();
         message(MessageHeader.RecordBatch, recordBatch(rows));
     }
@@ -223,7 +227,7 @@ public final class Sealer {
     }
 
     /// Appends messages that were sealed before, unchanged.
-    void copy(ByteBuffer messages) {
+    public void copy(ByteBuffer messages) {
         int length = messages.remaining();
         int at = out.room(length);
         messages.duplicate().get(out.array, at, length);
@@ -232,7 +236,7 @@ public final class Sealer {
     /// Returns the messages written after [#begin], in their own memory from position to limit.
     ///
     /// @param headBytes number of zero bytes before them
-    ByteBuffer finish(int headBytes) {
+    public ByteBuffer finish(int headBytes) {
         byte[] sealed = memory.apply(headBytes + out.size);
         Arrays.fill(sealed, 0, headBytes, (byte) 0);
         System.arraycopy(out.array, 0, sealed, headBytes, out.size);

@@ -1,5 +1,9 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Ints;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 

@@ -1,5 +1,7 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import java.util.Arrays;
 
 /// The validity bitmap of a column in Arrow's format. It is maintained only after the first null.

@@ -1,7 +1,12 @@
 package io.openwit.gateway;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.read.SealedRows;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.gateway.rules.TenantRules;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
@@ -14,9 +19,9 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.LargeRequestException;
-import io.openwit.otlp.MendReason;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.LargeRequestException;
 import io.openwit.otlp.write.OtlpWriter;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;

@@ -1,5 +1,7 @@
 package io.openwit.gateway;
 
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Signal;
 import io.openwit.otlp.json.TextStart;

@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;

@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.otlp.ReaderLimits;
+import io.openwit.otlp.rules.ReaderLimits;
 import java.time.Duration;
 
 /// The limits of the gateway. Each is a configuration key or derived from one.

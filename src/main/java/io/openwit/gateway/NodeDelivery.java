@@ -2,6 +2,8 @@ package io.openwit.gateway;
 
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.OpenBatch.Part;
+import io.openwit.gateway.limits.BufferPool;
+import io.openwit.gateway.limits.Jitter;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;

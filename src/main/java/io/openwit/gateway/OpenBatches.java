@@ -3,6 +3,7 @@ package io.openwit.gateway;
 import io.openwit.columnar.Sealer;
 import io.openwit.columnar.Sealer.Codec;
 import io.openwit.gateway.OpenBatch.Key;
+import io.openwit.gateway.limits.BufferPool;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;

@@ -6,7 +6,7 @@ import io.openwit.columnar.RowOrdinals;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.model.FingerprintKey;
 import io.openwit.otlp.PartTarget;
-import io.openwit.otlp.RequestTimes;
+import io.openwit.otlp.answer.RequestTimes;
 import io.openwit.telemetry.Metrics;
 import java.util.ArrayList;
 import java.util.Arrays;

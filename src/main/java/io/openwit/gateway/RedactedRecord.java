@@ -1,16 +1,16 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Bytes;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.DamagedProtobuf;
-import io.openwit.otlp.MalformedRequestException;
-import io.openwit.otlp.NothingUnderstood;
-import io.openwit.otlp.ReaderLimits;
 import io.openwit.otlp.RejectedRows;
-import io.openwit.otlp.RowRules;
-import io.openwit.otlp.Secrets;
+import io.openwit.otlp.answer.NothingUnderstood;
 import io.openwit.otlp.json.JsonTranscoder;
+import io.openwit.otlp.rules.DamagedProtobuf;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
+import io.openwit.otlp.rules.Secrets;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

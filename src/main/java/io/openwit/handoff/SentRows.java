@@ -1,7 +1,7 @@
 package io.openwit.handoff;
 
-import io.openwit.columnar.PlainRows;
-import io.openwit.columnar.SealedMessages;
+import io.openwit.columnar.read.PlainRows;
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.flight.FlightMessage;
 import io.openwit.flight.PutMessage;

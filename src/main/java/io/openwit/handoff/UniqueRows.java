@@ -1,7 +1,7 @@
 package io.openwit.handoff;
 
-import io.openwit.columnar.RowFilter;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.read.RowFilter;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalVerifier;

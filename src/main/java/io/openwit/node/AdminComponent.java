@@ -8,7 +8,7 @@ import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.api.SchemaPage;
 import io.openwit.config.ConfigKeys;
-import io.openwit.gateway.Tokens;
+import io.openwit.gateway.access.Tokens;
 import io.openwit.model.MemberState;
 import io.openwit.process.CommandException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.admin.api.AuditFile;
-import io.openwit.columnar.CompressionCodecs;
+import io.openwit.columnar.codec.CompressionCodecs;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.MemoryPlan;

@@ -2,12 +2,18 @@ package io.openwit.otlp;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
-import io.openwit.columnar.Utf8;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.rules.TextHashes;
+import io.openwit.otlp.wire.Decimals;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -192,7 +198,7 @@ public final class AnyValues {
 
     /// Renders a nested value as JSON. The fingerprint of its content is written as two words in front of the JSON.
     ///
-    /// @param owner as from [Secrets#inside]. The JSON has no secrets, but the fingerprint is that of the value as sent
+    /// @param owner as from `Secrets.inside`. The JSON has no secrets, but the fingerprint is that of the value as sent
     /// @return slice of the JSON in `texts`, for [#add] and for storing it
     long rendered(byte kind, long value, Bytes texts, @Nullable Verdict owner) throws MalformedRequestException {
         // A malformed request can end the rendering early and leave entries on the stack.

@@ -1,11 +1,15 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.DictColumn;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.MapColumn;
-import io.openwit.columnar.Slice;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.rules.TextHashes;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Collects attribute lists of the wire for a map column: the lists are added one by one, then read, fingerprinted and
 /// stored together. Lists with the same keys form a group ([AlikeLists]), which is processed position by position.
@@ -140,7 +144,7 @@ final class AttributeLists {
         reader.read(from, lists);
     }
 
-    /// What was mended in a list: one bit for each [MendReason].
+    /// What was mended in a list: one bit for each [io.openwit.otlp.answer.MendReason].
     int mends(int list) {
         return table.mends[list];
     }

@@ -1,14 +1,19 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.DictColumn;
 import io.openwit.columnar.Dictionary;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
 import io.openwit.columnar.MapColumn;
-import io.openwit.columnar.Slice;
 import io.openwit.columnar.TextKeys;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.rules.Conversions;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.Secrets;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.rules.TextHashes;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,13 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Slice;
-import io.openwit.otlp.OtlpMessages.MessageType;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.otlp.PointFields.MetricKind;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 
 /// Reads the fields of data points. Each kind of metric has its own message type. Not thread-safe.
 ///

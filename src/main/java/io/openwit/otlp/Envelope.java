@@ -2,13 +2,16 @@ package io.openwit.otlp;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.EnvelopeColumns;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.IntColumn;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 
 /// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
 /// row and repeat it for the others. Not thread-safe.

@@ -2,7 +2,9 @@ package io.openwit.otlp;
 
 import io.openwit.columnar.Column;
 import io.openwit.columnar.PointColumns;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
 /// The exemplars of a block of metric points. Not thread-safe.

@@ -1,5 +1,7 @@
 package io.openwit.otlp;
 
+import io.openwit.otlp.wire.LargeRequestException;
+
 /// Limits the arrays in which a reader holds a block of rows, and notes whether they have become too large to keep.
 ///
 /// A block is stored before it is large, so only an extreme row reaches a limit: for example one with very many

@@ -1,7 +1,8 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.rules.TextHashes;
 import java.util.Arrays;
 
 /// Replaces the values of a request by the hashes of their texts. Not thread-safe.

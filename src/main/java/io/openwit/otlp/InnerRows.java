@@ -1,6 +1,7 @@
 package io.openwit.otlp;
 
 import io.openwit.columnar.Fingerprint;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
 /// The events, links or exemplars of a block of rows. They are read together with their rows and stored one after
@@ -35,7 +36,7 @@ abstract class InnerRows {
         attributes.clear();
     }
 
-    /// What was mended in the attributes of one row's inner rows, one bit for each [MendReason].
+    /// What was mended in the attributes of one row's inner rows, one bit for each [io.openwit.otlp.answer.MendReason].
     final int mends(int from, int end) {
         int mends = 0;
         for (int i = from; i < end; i++) {

@@ -2,10 +2,16 @@ package io.openwit.otlp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.otlp.RowSchema.Declared;
-import io.openwit.otlp.RowSchema.Type;
-import io.openwit.otlp.RowSchema.Unknown;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.KeyRules;
+import io.openwit.otlp.rules.RowSchema;
+import io.openwit.otlp.rules.RowSchema.Declared;
+import io.openwit.otlp.rules.RowSchema.Type;
+import io.openwit.otlp.rules.RowSchema.Unknown;
+import io.openwit.otlp.rules.SeenKeys;
+import io.openwit.otlp.rules.TypeNames;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -2,12 +2,14 @@ package io.openwit.otlp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.DictColumn;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
 import io.openwit.columnar.MapColumn;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.KeyRules;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of an attribute list in the order received, with everything that is computed once for them: their canonical

@@ -2,11 +2,14 @@ package io.openwit.otlp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.MapColumn;
-import io.openwit.columnar.Slice;
-import io.openwit.columnar.Utf8;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.KeyRules;
+import io.openwit.otlp.rules.Secrets.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,6 +1,6 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 import java.util.Arrays;
 
 /// Sorts keys by their unsigned bytes, which is the canonical order. Equal keys keep their order. Reused; not

@@ -1,8 +1,8 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
 
 /// The first bytes of a KeyValue with a certain key, up to the length of its value. It assumes the usual encoding, with
 /// lengths of one byte. Many KeyValues are compared with it at once, word by word.

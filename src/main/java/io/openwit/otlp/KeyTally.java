@@ -1,5 +1,7 @@
 package io.openwit.otlp;
 
+import io.openwit.otlp.rules.SeenKey;
+import io.openwit.otlp.rules.SeenKeys;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the rows that have the same keys and types, so that the counters of the keys change only once for all of them.

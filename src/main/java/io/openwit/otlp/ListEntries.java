@@ -1,7 +1,9 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
 /// The KeyValues of attribute lists as slices of the wire, before they are read. Reused; not thread-safe.

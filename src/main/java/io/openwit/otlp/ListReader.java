@@ -1,7 +1,12 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Slice;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.rules.KeyRules;
+import io.openwit.otlp.rules.Secrets;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
+import io.openwit.columnar.bytes.Bytes;
 import java.util.Arrays;
 
 /// The keys and values of attribute lists that have been read, in groups of lists with the same keys ([AlikeLists]).
 /// [ListReader] fills it. Reused; not thread-safe.
 final class ListValues {
-    /// For each list: its keys, and one bit for each [MendReason].
+    /// For each list: its keys, and one bit for each [io.openwit.otlp.answer.MendReason].
     KeyList[] keysOf = new KeyList[AttributeLists.FIRST_CAPACITY];
 
     int[] mends = new int[AttributeLists.FIRST_CAPACITY];

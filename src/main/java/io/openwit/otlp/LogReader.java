@@ -1,15 +1,19 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Column;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
 import io.openwit.columnar.LogColumns;
-import io.openwit.columnar.Slice;
 import io.openwit.columnar.TextKeys;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
-import io.openwit.otlp.OtlpMessages.MessageType;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 

@@ -4,7 +4,10 @@ import io.openwit.columnar.Column;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.ListColumn;
 import io.openwit.columnar.LongColumn;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
 /// The values of a repeated number field for the rows of a block, packed or not, before they are stored in a list

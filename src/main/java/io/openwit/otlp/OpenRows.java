@@ -3,8 +3,13 @@ package io.openwit.otlp;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.RowBlock;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the rows of one request and stores them in columns. The reader reads and checks rows one by one and keeps

@@ -1,9 +1,18 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Signal;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.answer.RequestTimes;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
+import io.openwit.otlp.rules.SeenKeys;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.columnar.Column;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.PointColumns;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 
 /// The fields of a block's metric points. [PointReader] fills them, and they are stored together. Not thread-safe.
 final class PointFields {

@@ -3,10 +3,15 @@ package io.openwit.otlp;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.PointColumns;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
-import io.openwit.otlp.OtlpMessages.MessageType;
 import io.openwit.otlp.PointFields.MetricKind;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 
 /// Reads metrics into rows, one row for each data point. Not thread-safe.
 ///

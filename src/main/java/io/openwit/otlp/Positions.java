@@ -1,5 +1,6 @@
 package io.openwit.otlp;
 
+import io.openwit.otlp.wire.LargeRequestException;
 import java.util.Arrays;
 
 /// Slices of submessages that are found while the fields of a message are read, and are read afterwards. Reused; not

@@ -1,11 +1,21 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.FingerprintKey;
-import io.openwit.otlp.OtlpMessages.Field;
-import io.openwit.otlp.OtlpMessages.MessageType;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.otlp.rules.KeyRule;
+import io.openwit.otlp.rules.KeyRules;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RedactedJson;
+import io.openwit.otlp.rules.RowRules;
+import io.openwit.otlp.rules.Secrets;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages;
+import io.openwit.otlp.wire.OtlpMessages.Field;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,8 +1,12 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.Slice;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.rules.TextHashes;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 
 /// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
 final class RedactedValues {

@@ -1,8 +1,17 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
-import io.openwit.otlp.OtlpMessages.MessageType;
+import io.openwit.otlp.answer.Places;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.Objects;

@@ -1,8 +1,13 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.rules.Conversions;
+import io.openwit.otlp.rules.KeyRules;
+import io.openwit.otlp.rules.SeenKeys;
+import io.openwit.otlp.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package io.openwit.otlp;
 
 import io.openwit.columnar.Columns;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Reads the content of a ScopeLogs, ScopeSpans or ScopeMetrics: log records, spans, or metrics with their points.
 sealed interface RowReader permits LogReader, SpanReader, PointReader {

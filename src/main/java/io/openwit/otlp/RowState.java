@@ -1,15 +1,24 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.DictColumn;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
 import io.openwit.columnar.TextKeys;
-import io.openwit.columnar.Utf8;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
 import io.openwit.model.FingerprintKey;
-import io.openwit.otlp.OtlpMessages.MessageType;
-import io.openwit.otlp.Secrets.Verdict;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.answer.RequestTimes;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.ReaderRules;
+import io.openwit.otlp.rules.RedactedJson;
+import io.openwit.otlp.rules.Secrets.Verdict;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 import org.jspecify.annotations.Nullable;
 
 /// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
@@ -294,7 +303,7 @@ final class RowState {
 
     /// Returns a string of the request without the secrets of the JSON in it; null if it has none.
     ///
-    /// @param owner as from [Secrets#inside]
+    /// @param owner as from [io.openwit.otlp.rules.Secrets#inside]
     /// @param maxBytes a longer result is incomplete
     @Nullable Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
         return owner == null || !mayHaveKeys(text)

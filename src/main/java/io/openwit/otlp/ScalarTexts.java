@@ -1,8 +1,8 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Dictionary;
 import io.openwit.columnar.MapColumn;
+import io.openwit.columnar.bytes.Bytes;
 import java.util.Arrays;
 
 /// Cache of numbers that occur often as values, such as status codes. It maps a number to the dictionary number of its

@@ -1,7 +1,7 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
 
 /// Reads values of one type whose keys are known, as long as they have the usual encoding: lengths of one byte, and
 /// nothing after the value. The bytes before a value are then known, so they are compared instead of parsed.

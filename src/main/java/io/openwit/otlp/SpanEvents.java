@@ -1,8 +1,10 @@
 package io.openwit.otlp;
 
 import io.openwit.columnar.Column;
-import io.openwit.columnar.Slice;
 import io.openwit.columnar.SpanColumns;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
 /// The events of a block of spans. Not thread-safe.

@@ -1,14 +1,20 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Column;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.Slice;
 import io.openwit.columnar.SpanColumns;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
-import io.openwit.otlp.OtlpMessages.MessageType;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.RejectReason;
+import io.openwit.otlp.rules.Secrets;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
+import io.openwit.otlp.wire.WireCheck;
 
 /// Reads spans into rows. Not thread-safe.
 ///

@@ -1,6 +1,6 @@
 package io.openwit.otlp;
 
-import io.openwit.columnar.Slice;
+import io.openwit.columnar.bytes.Slice;
 import java.util.Arrays;
 
 /// The lengths of a row's values. If the row is too large for a message, the longest values are cut. Reused; not

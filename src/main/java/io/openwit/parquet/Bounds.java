@@ -3,7 +3,7 @@ package io.openwit.parquet;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.columnar.Dictionary;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.LittleEndian;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Dictionary;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.parquet.LeafValues.Place;
 import io.openwit.parquet.PageWriter.Written;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.openwit.parquet;
 
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.disk.DiskFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

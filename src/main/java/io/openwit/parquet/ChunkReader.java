@@ -1,7 +1,7 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.model.Signal;
 import java.util.Arrays;
 import java.util.stream.IntStream;

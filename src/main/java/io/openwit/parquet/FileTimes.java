@@ -1,6 +1,6 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.disk.DamagedFileException;
 import java.io.IOException;
 import java.nio.file.Path;

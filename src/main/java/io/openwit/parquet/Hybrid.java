@@ -1,7 +1,7 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import java.util.Arrays;
 
 /// Writes levels and dictionary ids in Parquet's mixture of run lengths and packed bits.

@@ -3,8 +3,8 @@ package io.openwit.parquet;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.DiskFile;
 import java.io.IOException;

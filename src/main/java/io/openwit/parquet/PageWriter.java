@@ -2,7 +2,7 @@ package io.openwit.parquet;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
-import io.openwit.columnar.Bytes;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.disk.DiskFile;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.openwit.parquet;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.BatchId;

@@ -2,9 +2,9 @@ package io.openwit.parquet;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.read.SealedColumns;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;

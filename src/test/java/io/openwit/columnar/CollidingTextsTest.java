@@ -2,6 +2,8 @@ package io.openwit.columnar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,7 @@ package io.openwit.columnar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchCopy;
 import io.openwit.model.Signal;

@@ -2,6 +2,8 @@ package io.openwit.columnar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.read.BatchOpener;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.nio.ByteBuffer;

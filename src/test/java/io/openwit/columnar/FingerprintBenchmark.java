@@ -1,5 +1,6 @@
 package io.openwit.columnar;
 
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.FingerprintKey;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;

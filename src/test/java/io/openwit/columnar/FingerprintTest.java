@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.FingerprintKey;
 import java.util.Arrays;
 import java.util.HashSet;

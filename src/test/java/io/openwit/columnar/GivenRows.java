@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static io.openwit.columnar.RandomRows.slack;
 
+import io.openwit.columnar.bytes.Bytes;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.model.Batch;
 import io.openwit.model.MalformedBatchException;
 import java.nio.ByteBuffer;

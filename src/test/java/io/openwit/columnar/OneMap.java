@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.columnar.bytes.Bytes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

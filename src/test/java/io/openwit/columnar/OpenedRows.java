@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.columnar.read.BatchOpener;
 import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,6 +2,7 @@ package io.openwit.columnar;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.util.Arrays;
@@ -9,14 +10,14 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /// Fills columns with random values of their types, determined by a seed.
-final class RandomRows {
+public final class RandomRows {
     private final Random random;
 
     private RandomRows(long seed) {
         random = new Random(seed);
     }
 
-    static Columns of(Signal signal, int rows, long seed) {
+    public static Columns of(Signal signal, int rows, long seed) {
         Columns columns = Columns.of(signal);
         columns.reset(new TenantId("t1"));
         append(columns, rows, seed);

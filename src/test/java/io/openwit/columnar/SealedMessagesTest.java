@@ -3,6 +3,7 @@ package io.openwit.columnar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.model.BatchCopy;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;

@@ -2,6 +2,9 @@ package io.openwit.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Refusal;

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Clocks that stand still until a test moves them.
-final class FakeClocks implements Clocks {
+public final class FakeClocks implements Clocks {
     /// 2026-11-24T00:00:00Z.
-    static final long START_NANOS = 1_795_478_400_000_000_000L;
+    public static final long START_NANOS = 1_795_478_400_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
     private volatile Fault fault = Fault.NONE;
@@ -20,7 +20,7 @@ final class FakeClocks implements Clocks {
         NEXT_MONOTONIC
     }
 
-    void advance(Duration by) {
+    public void advance(Duration by) {
         nanos.addAndGet(by.toNanos());
     }
 

@@ -15,14 +15,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// An ingest node whose answers come from the test, for each batch or by a rule.
-final class FakeNode implements BatchConsumer {
+public final class FakeNode implements BatchConsumer {
     private final BlockingQueue<Offer> offers = new LinkedBlockingQueue<>();
     private final List<byte[]> memory = new CopyOnWriteArrayList<>();
     private volatile @Nullable Function<Batch, Outcome> rule;
     private int taken;
 
     /// A batch that is waiting for its outcome.
-    static final class Offer {
+    public static final class Offer {
         private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         private volatile Batch batch;
 
@@ -42,7 +42,7 @@ final class FakeNode implements BatchConsumer {
             return batch.header().parts();
         }
 
-        void accept() {
+        public void accept() {
             answer(new Accepted(rows(), 0, 0, ""));
         }
 
@@ -71,7 +71,7 @@ final class FakeNode implements BatchConsumer {
     }
 
     /// Returns the next batch; fails if none arrives.
-    Offer next() {
+    public Offer next() {
         Offer offer = poll(10_000);
         if (offer == null) {
             throw new AssertionError("no batch came");

@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.Quota;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Outcome;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.ReaderLimits;
-import io.openwit.otlp.RowRules;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
 import io.openwit.telemetry.Telemetry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
@@ -29,15 +34,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// A gateway with one worker, clocks that stand still, and fake ingest nodes. The test steps the worker itself.
-final class GatewayFixture implements AutoCloseable {
-    static final TenantId ACME = new TenantId("acme");
-    static final Duration TIMEOUT = Duration.ofMillis(200);
+public final class GatewayFixture implements AutoCloseable {
+    public static final TenantId ACME = new TenantId("acme");
+    public static final Duration TIMEOUT = Duration.ofMillis(200);
     static final Duration QUARTER = TIMEOUT.dividedBy(4);
 
-    final FakeClocks clocks = new FakeClocks();
-    final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    public final FakeClocks clocks = new FakeClocks();
+    public final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     final List<FakeNode> nodes = new ArrayList<>();
-    final Gateway gateway;
+    public final Gateway gateway;
     final Worker worker;
 
     /// Whether the node considers its clock suspect.
@@ -53,18 +58,18 @@ final class GatewayFixture implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// The settings that a test can change.
-    static final class Limits {
+    public static final class Limits {
         int batchRows = 1000;
         int batchBytes = 1 << 20;
         int maxOpenBatches = 100;
         long maxOpenBytes = 10 << 20;
-        long maxBufferBytes = 32 << 20;
-        int maxBufferRequests = 1000;
-        int maxRequestBytes = 4 << 20;
+        public long maxBufferBytes = 32 << 20;
+        public int maxBufferRequests = 1000;
+        public int maxRequestBytes = 4 << 20;
         int sendAttempts = 3;
         int nodes = 1;
-        @Nullable Tokens tokens;
-        volatile Map<TenantId, Quota> quotas = Map.of();
+        public @Nullable Tokens tokens;
+        public volatile Map<TenantId, Quota> quotas = Map.of();
 
         GatewayConfig config() {
             return new GatewayConfig(
@@ -88,7 +93,7 @@ final class GatewayFixture implements AutoCloseable {
         this(new Limits());
     }
 
-    GatewayFixture(Limits limits) {
+    public GatewayFixture(Limits limits) {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < limits.nodes; i++) {
             names.add("n" + i);
@@ -114,20 +119,20 @@ final class GatewayFixture implements AutoCloseable {
         worker = (Worker) gateway.workers().getFirst();
     }
 
-    FakeNode node() {
+    public FakeNode node() {
         return nodes.getFirst();
     }
 
     /// Sends a request, and returns when it is in the worker's queue.
-    Call send(byte[] request) {
+    public Call send(byte[] request) {
         return send(request, ACME, "grpc");
     }
 
-    Call send(byte[] request, TenantId tenant, String source) {
+    public Call send(byte[] request, TenantId tenant, String source) {
         return send(request, tenant, source, Encoding.PROTOBUF);
     }
 
-    Call send(byte[] request, TenantId tenant, String source, Encoding encoding) {
+    public Call send(byte[] request, TenantId tenant, String source, Encoding encoding) {
         return submit(request, () -> export(request, tenant, source, encoding, null, false));
     }
 
@@ -145,7 +150,7 @@ final class GatewayFixture implements AutoCloseable {
     }
 
     /// Passes a request to the gateway in the same way as an OTLP server.
-    Outcome export(byte[] request, TenantId tenant, String source, Encoding encoding, @Nullable String key) {
+    public Outcome export(byte[] request, TenantId tenant, String source, Encoding encoding, @Nullable String key) {
         return export(request, tenant, source, encoding, key, false);
     }
 
@@ -163,7 +168,7 @@ final class GatewayFixture implements AutoCloseable {
     }
 
     /// Steps the worker until it has nothing to do.
-    void run() {
+    public void run() {
         while (worker.step()) {
             Thread.onSpinWait();
         }
@@ -183,7 +188,7 @@ final class GatewayFixture implements AutoCloseable {
     }
 
     /// Seals all open batches, accepts everything, and waits until every request is answered.
-    void finish() {
+    public void finish() {
         clocks.advance(TIMEOUT);
         run();
         nodes.forEach(FakeNode::answerAll);
@@ -194,7 +199,7 @@ final class GatewayFixture implements AutoCloseable {
     }
 
     /// The sum of a counter over all labels.
-    double total(String name) {
+    public double total(String name) {
         return telemetry.metrics().registry.scrape(found -> found.equals(name)).stream()
                 .flatMap(snapshot -> ((CounterSnapshot) snapshot).getDataPoints().stream())
                 .mapToDouble(point -> point.getValue())
@@ -223,12 +228,12 @@ final class GatewayFixture implements AutoCloseable {
     }
 
     /// A request that is being processed.
-    record Call(Future<Outcome> answer) {
-        boolean waits() {
+    public record Call(Future<Outcome> answer) {
+        public boolean waits() {
             return !answer.isDone();
         }
 
-        Outcome outcome() {
+        public Outcome outcome() {
             try {
                 return answer.get(60, TimeUnit.SECONDS);
             } catch (Exception e) {

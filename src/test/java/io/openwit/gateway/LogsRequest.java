@@ -12,11 +12,11 @@ import io.opentelemetry.proto.resource.v1.Resource;
 import java.util.List;
 
 /// Creates OTLP requests with distinct log records.
-final class LogsRequest {
+public final class LogsRequest {
     private final ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
     private long next = FakeClocks.START_NANOS + 1;
 
-    static byte[] of(int rows) {
+    public static byte[] of(int rows) {
         return new LogsRequest().resource("shop", rows, 10).bytes();
     }
 

@@ -19,6 +19,8 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.columnar.MessageSizes;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.gateway.GatewayFixture.Limits;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchCopy;
 import io.openwit.model.Outcome;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Throttled;

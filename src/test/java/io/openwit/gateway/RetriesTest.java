@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.gateway.FakeNode.Offer;
 import io.openwit.gateway.GatewayFixture.Limits;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.BatchId;

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,9 @@ class ArchitectureTest {
 
     /// The "may use" cell of a package that may use all packages, and all libraries except [#EXCLUSIVE].
     private static final String EVERYTHING = "everything";
+
+    /// Most source files in one package, without those of its sub-packages.
+    private static final int MAX_FILES = 45;
 
     /// Each library with the packages that may use it. A home includes its sub-packages.
     private static final Map<String, List<String>> HOMES = Map.ofEntries(
@@ -114,6 +118,15 @@ class ArchitectureTest {
     void packagesHaveNoCycles() {
         Set<String> acyclic = new TreeSet<>();
         USES.keySet().forEach(name -> assertNoCycle(name, new ArrayList<>(), acyclic));
+    }
+
+    @Test
+    void noPackageHasTooManyFiles() throws IOException {
+        for (String name : USES.keySet()) {
+            try (Stream<Path> entries = Files.list(Path.of("src/main/java", (BASE + name).split("\\.")))) {
+                assertThat(entries.filter(Files::isRegularFile).count()).as(name).isLessThanOrEqualTo(MAX_FILES);
+            }
+        }
     }
 
     @Test

@@ -3,13 +3,16 @@ package io.openwit.otlp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.guards.Effort;
 import io.openwit.load.OtlpGenerator;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Schemas;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.json.JsonTranscoder;
 import io.openwit.otlp.json.OtlpJsonWriter;
+import io.openwit.otlp.wire.ByteSink;
 import io.openwit.otlp.write.ArrowTranscoder;
 import io.openwit.otlp.write.OtlpWriter;
 import java.io.IOException;

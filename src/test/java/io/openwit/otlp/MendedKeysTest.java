@@ -8,6 +8,7 @@ import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValueList;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.model.Signal;
+import io.openwit.otlp.answer.MendReason;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

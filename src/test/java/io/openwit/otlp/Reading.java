@@ -1,14 +1,17 @@
 package io.openwit.otlp;
 
 import com.google.protobuf.MessageLite;
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Batch;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -8,9 +8,10 @@ import com.google.protobuf.Message;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.openwit.columnar.Columns;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.wire.ByteSink;
 import io.openwit.otlp.write.OtlpWriter;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -28,7 +29,7 @@ import net.jqwik.api.ShrinkingMode;
 /// Tests the round trip OTLP → columns → sealed → opened → OTLP with random values in every field of the protocol. The
 /// differences that [CanonicalOtlp] describes are allowed.
 ///
-/// Attributes beyond the limits of [ReaderLimits] and invalid UTF-8, which protobuf-java cannot represent, are not
+/// Attributes beyond the limits of `ReaderLimits` and invalid UTF-8, which protobuf-java cannot represent, are not
 /// generated. Both have separate tests.
 class RoundTripTest {
     /// Reused from case to case, as in a gateway.

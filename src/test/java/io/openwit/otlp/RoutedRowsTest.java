@@ -2,14 +2,16 @@ package io.openwit.otlp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.answer.ReadResult;
+import io.openwit.otlp.rules.ReaderLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;

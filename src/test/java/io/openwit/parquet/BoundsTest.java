@@ -3,8 +3,8 @@ package io.openwit.parquet;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.columnar.Bytes;
 import io.openwit.columnar.Dictionary;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Signal;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.openwit.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
-import io.openwit.columnar.Bytes;
+import io.openwit.columnar.bytes.Bytes;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;

@@ -1,7 +1,7 @@
 package io.openwit.parquet;
 
-import io.openwit.columnar.IpcCheck;
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.read.IpcCheck;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.disk.FileDisk;
 import io.openwit.load.OtlpGenerator;
 import io.openwit.model.BatchId;

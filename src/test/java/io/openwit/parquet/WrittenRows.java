@@ -2,9 +2,9 @@ package io.openwit.parquet;
 
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.GivenRows;
-import io.openwit.columnar.IpcCheck;
-import io.openwit.columnar.SealedColumns;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.read.IpcCheck;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import io.openwit.model.Batch;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.faults.Needs;
-import io.openwit.gateway.Token;
+import io.openwit.gateway.access.Token;
 import io.openwit.pipeline.SdkClient.Access;
 import io.openwit.tls.Authority;
 import io.openwit.tls.Authority.Signed;

@@ -2,8 +2,8 @@ package io.openwit.reference;
 
 import static io.openwit.reference.PageText.code;
 
-import io.openwit.otlp.MendReason;
-import io.openwit.otlp.RejectReason;
+import io.openwit.otlp.answer.MendReason;
+import io.openwit.otlp.answer.RejectReason;
 import io.openwit.telemetry.Metrics;
 import java.nio.file.Path;
 import java.util.Comparator;

@@ -5,7 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.openwit.columnar.BatchOpener;
+import io.openwit.columnar.read.BatchOpener;
 import io.openwit.handoff.TestBatches;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;

@@ -3,8 +3,8 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.columnar.BatchOpener;
 import io.openwit.columnar.GivenRows;
+import io.openwit.columnar.read.BatchOpener;
 import io.openwit.disk.FileDisk;
 import io.openwit.guards.Effort;
 import io.openwit.model.Batch;

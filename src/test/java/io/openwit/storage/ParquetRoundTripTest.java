@@ -3,14 +3,14 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
 import io.openwit.otlp.CanonicalOtlp;
 import io.openwit.otlp.DrawnOtlp;
 import io.openwit.otlp.Reading;
+import io.openwit.otlp.wire.ByteSink;
 import io.openwit.otlp.write.OtlpWriter;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -10,7 +10,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.columnar.Schemas;
-import io.openwit.columnar.SealedMessages;
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.source.PlainBytes;

@@ -1,12 +1,12 @@
 package io.openwit.admin.api;
 
 import io.openwit.deadletter.InputLetter;
-import io.openwit.gateway.BodyRefusedException;
-import io.openwit.gateway.Caller;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.RequestBody;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;

@@ -1,7 +1,7 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
-import io.openwit.gateway.SeenSchemas;
+import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.util.ArrayList;

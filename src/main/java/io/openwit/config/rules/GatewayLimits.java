@@ -5,7 +5,7 @@ import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigKeys.OnExcess;
 import io.openwit.config.Role;
 import io.openwit.gateway.GatewayConfig;
-import io.openwit.otlp.ReaderLimits;
+import io.openwit.otlp.rules.ReaderLimits;
 import java.time.Duration;
 import java.util.Locale;
 

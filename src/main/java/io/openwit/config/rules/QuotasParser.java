@@ -7,7 +7,7 @@ import io.openwit.config.YamlValue.Empty;
 import io.openwit.config.YamlValue.Field;
 import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Text;
-import io.openwit.gateway.Quota;
+import io.openwit.gateway.limits.Quota;
 import io.openwit.model.TenantId;
 import java.util.HashMap;
 import java.util.List;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.rules.CutOffFile.Content;
-import io.openwit.gateway.RuleBook;
+import io.openwit.gateway.rules.RuleBook;
 import io.openwit.model.Clocks;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;

@@ -3,7 +3,7 @@ package io.openwit.config.rules;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
-import io.openwit.gateway.TokenFile;
+import io.openwit.gateway.access.TokenFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,16 +3,16 @@ package io.openwit.otlp.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.JsonMembers;
-import io.openwit.otlp.JsonText.Tokens;
-import io.openwit.otlp.JsonText;
-import io.openwit.otlp.MalformedRequestException;
-import io.openwit.otlp.OtlpMessages.Field;
-import io.openwit.otlp.OtlpMessages.MessageType;
-import io.openwit.otlp.OtlpMessages;
-import io.openwit.otlp.ReaderLimits;
-import io.openwit.otlp.UnknownFields;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.JsonMembers;
+import io.openwit.otlp.wire.JsonText;
+import io.openwit.otlp.wire.JsonText.Tokens;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages;
+import io.openwit.otlp.wire.OtlpMessages.Field;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.UnknownFields;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -114,7 +114,7 @@ public final class JsonTranscoder {
     /// Converts a request that more text may follow.
     ///
     /// @return the position after it in the text
-    int next(Signal signal, byte[] json, int from, int end, ByteSink out) throws MalformedRequestException {
+    public int next(Signal signal, byte[] json, int from, int end, ByteSink out) throws MalformedRequestException {
         this.json.open(json, from, end - from);
         try {
             message(OtlpMessages.request(signal), 0, out);

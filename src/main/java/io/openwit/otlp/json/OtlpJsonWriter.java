@@ -2,16 +2,16 @@ package io.openwit.otlp.json;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.Slice;
-import io.openwit.columnar.Utf8;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.columnar.bytes.Utf8;
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.MalformedRequestException;
-import io.openwit.otlp.OtlpMessages.Field;
-import io.openwit.otlp.OtlpMessages.MessageType;
-import io.openwit.otlp.OtlpMessages;
-import io.openwit.otlp.Wire;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.OtlpMessages;
+import io.openwit.otlp.wire.OtlpMessages.Field;
+import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;

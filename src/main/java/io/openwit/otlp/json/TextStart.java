@@ -2,7 +2,7 @@ package io.openwit.otlp.json;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,7 +27,7 @@ public final class TextStart {
     /// Skips a UTF-8 byte order mark, which PowerShell and Notepad write.
     ///
     /// @return the position after the mark, or `from` if there is none
-    static int behindMark(byte[] text, int from, int end) {
+    public static int behindMark(byte[] text, int from, int end) {
         boolean mark = end - from >= MARK_BYTES
                 && text[from] == (byte) 0xEF
                 && text[from + 1] == (byte) 0xBB
@@ -38,7 +38,7 @@ public final class TextStart {
     /// Skips a UTF-8 byte order mark at the start of a request.
     ///
     /// @throws MalformedRequestException the text is in UTF-16 or UTF-32
-    static int open(byte[] text, int from, int end) throws MalformedRequestException {
+    public static int open(byte[] text, int from, int end) throws MalformedRequestException {
         if (end - from >= 2) {
             int first = text[from] & 0xFF;
             int second = text[from + 1] & 0xFF;

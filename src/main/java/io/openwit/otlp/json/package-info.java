@@ -1,4 +1,7 @@
-/// Translates OTLP/JSON and newline-delimited JSON to OTLP's protobuf form, and writes rows as OTLP/JSON.
+/// Converts between OTLP/JSON and protobuf, so that one decoder reads both.
+///
+/// 1. [TextStart] finds out how a text is encoded, and whether it is OTLP/JSON or log lines.
+/// 2. [JsonTranscoder] converts JSON to protobuf, and [OtlpJsonWriter] protobuf to JSON.
 @NullMarked
 package io.openwit.otlp.json;
 

@@ -1,13 +1,13 @@
 package io.openwit.otlp.write;
 
-import io.openwit.columnar.ForeignRows;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.foreign.ForeignRows;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.LargeRequestException;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.LargeRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Translates rows in Arrow's IPC format to an OTLP request, so that they are read, checked and counted like any
 /// others.

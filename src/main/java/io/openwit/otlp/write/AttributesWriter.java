@@ -2,9 +2,9 @@ package io.openwit.otlp.write;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.OpenedColumn.Kind;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.OpenedColumn.Kind;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.Arrays;
 
 /// Writes maps with their types as lists of KeyValues: the reverse of `AttributeStore`.

@@ -1,8 +1,8 @@
 package io.openwit.otlp.write;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Writes values of columns as protobuf fields. Nulls and proto3 defaults are left out.
 ///

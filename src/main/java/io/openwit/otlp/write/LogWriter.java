@@ -1,9 +1,9 @@
 package io.openwit.otlp.write;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.OpenedColumn.Kind;
-import io.openwit.columnar.SealedRows;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.OpenedColumn.Kind;
+import io.openwit.columnar.read.SealedRows;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Writes rows as log records: the reverse of `LogReader`. An `observed_time` that was filled in on arrival is written
 /// too.

@@ -2,13 +2,13 @@ package io.openwit.otlp.write;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.SealedRows;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.SealedRows;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.json.JsonTranscoder;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.List;
 
 /// Writes stored rows as an OTLP export request in protobuf: the reverse of `OtlpReader`. For JSON see

@@ -2,9 +2,9 @@ package io.openwit.otlp.write;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.OpenedColumn.Kind;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.OpenedColumn.Kind;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.time.Instant;
 
 /// Writes the values of any column as AnyValues: numbers as numbers, lists as arrays, structs and maps as lists of

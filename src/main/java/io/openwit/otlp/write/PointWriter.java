@@ -2,9 +2,9 @@ package io.openwit.otlp.write;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.SealedRows;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.SealedRows;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.List;
 
 /// Writes rows as metrics with their points: the reverse of `PointReader`. Adjacent points of the same metric share its

@@ -2,9 +2,9 @@ package io.openwit.otlp.write;
 
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.json.OtlpJsonWriter;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.io.OutputStream;
 

@@ -1,6 +1,6 @@
 package io.openwit.otlp.write;
 
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Writes rows as the content of a ScopeLogs, ScopeSpans or ScopeMetrics: the reverse of `RowReader`.
 sealed interface RowWriter permits LogWriter, SpanWriter, PointWriter {

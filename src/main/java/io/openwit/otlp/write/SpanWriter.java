@@ -1,8 +1,8 @@
 package io.openwit.otlp.write;
 
-import io.openwit.columnar.OpenedColumn;
-import io.openwit.columnar.SealedRows;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.columnar.read.OpenedColumn;
+import io.openwit.columnar.read.SealedRows;
+import io.openwit.otlp.wire.MalformedRequestException;
 
 /// Writes rows as spans: the reverse of `SpanReader`.
 ///

@@ -2,9 +2,9 @@ package io.openwit.otlp.write;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.JsonText;
-import io.openwit.otlp.MalformedRequestException;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.JsonText;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.Arrays;
 import java.util.Base64;
 

@@ -3,7 +3,7 @@ package io.openwit.source.grpc;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
-import io.openwit.gateway.CountedConnection;
+import io.openwit.gateway.limits.CountedConnection;
 import java.util.Objects;
 
 /// Gives each connection a [CountedConnection], for the quotas of tenants. Thread-safe.

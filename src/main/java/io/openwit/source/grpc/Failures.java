@@ -1,9 +1,9 @@
 package io.openwit.source.grpc;
 
 import io.openwit.model.Signal;
-import io.openwit.otlp.OtlpAnswers;
-import io.openwit.otlp.RpcStatus;
-import io.openwit.otlp.RpcStatus.Code;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
+import io.openwit.otlp.answer.RpcStatus.Code;
 import io.openwit.telemetry.Metrics;
 import java.util.Optional;
 import java.util.logging.Level;

@@ -2,8 +2,8 @@ package io.openwit.source.grpc;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.otlp.OtlpAnswers;
-import io.openwit.otlp.RpcStatus;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
 
 /// Turns refusals into gRPC statuses. The trailers hold the whole `google.rpc.Status`, because clients look for
 /// `RetryInfo` there.

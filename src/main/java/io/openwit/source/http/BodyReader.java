@@ -1,8 +1,8 @@
 package io.openwit.source.http;
 
-import io.openwit.gateway.BodyRefusedException;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.RequestBody;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.Compression;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.source.SnappyBlock;

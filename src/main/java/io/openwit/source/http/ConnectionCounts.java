@@ -1,6 +1,6 @@
 package io.openwit.source.http;
 
-import io.openwit.gateway.CountedConnection;
+import io.openwit.gateway.limits.CountedConnection;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;

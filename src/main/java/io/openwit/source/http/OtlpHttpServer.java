@@ -1,9 +1,9 @@
 package io.openwit.source.http;
 
 import io.openwit.gateway.Gateway;
-import io.openwit.otlp.OtlpAnswers;
-import io.openwit.otlp.RpcStatus;
-import io.openwit.otlp.RpcStatus.Code;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
+import io.openwit.otlp.answer.RpcStatus.Code;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.channels.SelectionKey;

@@ -1,9 +1,9 @@
 package io.openwit.source.kafka;
 
 import io.openwit.deadletter.InputLetters;
-import io.openwit.gateway.BodyRefusedException;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.RequestBody;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;

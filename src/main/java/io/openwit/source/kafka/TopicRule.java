@@ -2,9 +2,9 @@ package io.openwit.source.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.gateway.Caller;
 import io.openwit.gateway.ExportRequest;
-import io.openwit.gateway.RequestBody;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;

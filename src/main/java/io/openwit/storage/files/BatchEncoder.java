@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.columnar.IpcCheck;
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.read.IpcCheck;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.MalformedBatchException;

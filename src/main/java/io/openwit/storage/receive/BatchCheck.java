@@ -2,10 +2,10 @@ package io.openwit.storage.receive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.BatchOpener;
-import io.openwit.columnar.IpcCheck;
-import io.openwit.columnar.SealedColumns;
-import io.openwit.columnar.SealedMessages;
+import io.openwit.columnar.read.BatchOpener;
+import io.openwit.columnar.read.IpcCheck;
+import io.openwit.columnar.read.SealedColumns;
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.parquet.ExpandedSize;

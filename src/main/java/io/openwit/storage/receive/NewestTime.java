@@ -1,9 +1,9 @@
 package io.openwit.storage.receive;
 
-import io.openwit.columnar.Bytes;
-import io.openwit.columnar.LittleEndian;
 import io.openwit.columnar.Schemas;
-import io.openwit.columnar.SealedColumns;
+import io.openwit.columnar.bytes.Bytes;
+import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.read.SealedColumns;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;

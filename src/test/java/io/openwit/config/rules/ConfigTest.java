@@ -11,7 +11,7 @@ import io.openwit.config.HostPort;
 import io.openwit.config.Role;
 import io.openwit.config.ValueType;
 import io.openwit.model.NodeId;
-import io.openwit.otlp.ReaderLimits;
+import io.openwit.otlp.rules.ReaderLimits;
 import io.openwit.tls.Authority;
 import io.openwit.tls.Authority.Signed;
 import java.io.IOException;

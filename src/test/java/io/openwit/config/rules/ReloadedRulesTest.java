@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.config.Config;
-import io.openwit.gateway.RuleBook;
+import io.openwit.gateway.rules.RuleBook;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.otlp.RowRules;
+import io.openwit.otlp.rules.RowRules;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;

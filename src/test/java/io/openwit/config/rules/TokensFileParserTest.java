@@ -3,9 +3,9 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.gateway.Quota;
-import io.openwit.gateway.Token;
-import io.openwit.gateway.TokenSet;
+import io.openwit.gateway.access.Token;
+import io.openwit.gateway.access.TokenSet;
+import io.openwit.gateway.limits.Quota;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.reload.MistakenFileException;

@@ -3,9 +3,9 @@ package io.openwit.otlp.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.model.Signal;
-import io.openwit.otlp.ByteSink;
-import io.openwit.otlp.MalformedRequestException;
 import io.openwit.otlp.ProtobufTarget;
+import io.openwit.otlp.wire.ByteSink;
+import io.openwit.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.util.Arrays;
 

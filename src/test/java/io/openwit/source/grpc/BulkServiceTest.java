@@ -19,7 +19,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.columnar.Schemas;
-import io.openwit.gateway.Quota;
+import io.openwit.gateway.limits.Quota;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;

@@ -9,14 +9,14 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.openwit.gateway.Authentication;
-import io.openwit.gateway.Peer;
+import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.Peer;
 import io.openwit.model.Signal;
 import io.openwit.source.DoorFixture;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.util.concurrent.CompletableFuture;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

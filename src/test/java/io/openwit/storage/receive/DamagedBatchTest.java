@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
-import io.openwit.columnar.SealedMessages;
+import io.openwit.columnar.read.SealedMessages;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;

@@ -3,9 +3,9 @@ package io.openwit.storage.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.columnar.BatchOpener;
-import io.openwit.columnar.RowFilter;
 import io.openwit.columnar.Sealer;
+import io.openwit.columnar.read.BatchOpener;
+import io.openwit.columnar.read.RowFilter;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.guards.Effort;
 import io.openwit.model.Batch;

@@ -1,0 +1,14 @@
+package io.openwit.gateway.access;
+
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// What a door knows about a client before it has read the request's body.
+///
+/// @param source the door, as in [io.openwit.gateway.ExportRequest#source]
+/// @param address the client's address, for the audit file
+/// @param certificateName common name of the client's certificate, if the door has verified one
+/// @param header returns the value of a header (gRPC: metadata) for its name in lower case; null if it is absent
+public record Peer(
+        String source, String address, Optional<String> certificateName, Function<String, @Nullable String> header) {}

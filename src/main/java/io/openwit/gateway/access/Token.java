@@ -1,0 +1,53 @@
+package io.openwit.gateway.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// One entry of a tokens file. It contains only the SHA-256 of the token, never the token itself.
+///
+/// @param id name of the token, for people
+/// @param sha256 64 hexadecimal digits; converted to lower case
+/// @param tenant the tenant whose rows the token may write and read
+/// @param signals the signals that the token may send
+/// @param expires the moment from which the token is refused; null for never
+public record Token(String id, String sha256, TenantId tenant, Set<Signal> signals, @Nullable Instant expires) {
+    /// @throws IllegalArgumentException the id is empty, the hash is invalid, or there is no signal
+    public Token {
+        if (id.isEmpty()) {
+            throw new IllegalArgumentException("a token has no id");
+        }
+        if (!sha256.matches("[0-9a-fA-F]{64}")) {
+            throw new IllegalArgumentException("sha256 is not 64 hexadecimal digits");
+        }
+        if (signals.isEmpty()) {
+            throw new IllegalArgumentException("no signal is allowed");
+        }
+        sha256 = sha256.toLowerCase(java.util.Locale.ROOT);
+        signals = Set.copyOf(signals);
+    }
+
+    /// The 64 hexadecimal digits that identify a token in a tokens file.
+    public static String sha256Of(String token) {
+        return HexFormat.of().formatHex(digest(token));
+    }
+
+    static byte[] digest(String token) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    boolean expiredAt(Instant now) {
+        return expires != null && !now.isBefore(expires);
+    }
+}

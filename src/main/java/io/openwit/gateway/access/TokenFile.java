@@ -1,0 +1,109 @@
+package io.openwit.gateway.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.gateway.limits.Quota;
+import io.openwit.model.Clocks;
+import io.openwit.model.Signal;
+import io.openwit.model.Stepper;
+import io.openwit.model.TenantId;
+import io.openwit.reload.MistakenFileException;
+import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// A tokens file, which is read again when it changes. If the new file is invalid or has no tokens, the previous tokens
+/// stay valid, and the alarm `tokens-file` is raised. Thread-safe.
+public final class TokenFile implements Tokens {
+    private final Clocks clocks;
+    private final ReloadedFiles<TokenSet> file;
+
+    /// Parses the text of a tokens file. The package `node` provides it, because this package cannot read YAML.
+    @FunctionalInterface
+    public interface Parser {
+        /// @param file for messages
+        /// @throws MistakenFileException the text is invalid; the exception has all mistakes
+        TokenSet parse(Path file, String text) throws MistakenFileException;
+    }
+
+    /// @throws MistakenFileException the file cannot be read or is invalid
+    public static TokenFile open(Path file, Parser parser, Clocks clocks, Telemetry telemetry)
+            throws MistakenFileException {
+        return new TokenFile(
+                ReloadedFiles.open(
+                        Alarm.TOKENS_FILE,
+                        List.of(file),
+                        (contents, before) -> tokens(file, contents.getFirst(), parser, before),
+                        clocks,
+                        telemetry),
+                clocks);
+    }
+
+    /// All mistakes in a tokens file, one line each.
+    public static List<String> mistakes(Path file, Parser parser) {
+        try {
+            tokens(file, ReloadedFiles.read(file), parser, Optional.empty());
+            return List.of();
+        } catch (MistakenFileException e) {
+            return e.mistakes();
+        }
+    }
+
+    private TokenFile(ReloadedFiles<TokenSet> file, Clocks clocks) {
+        this.file = file;
+        this.clocks = clocks;
+    }
+
+    /// Checks the file for changes. The caller steps it with a thread of its own.
+    public Stepper watcher() {
+        return file;
+    }
+
+    @Override
+    public Optional<Token> find(String presented) {
+        if (presented.length() > MAX_TOKEN_CHARS) {
+            return Optional.empty();
+        }
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        return file.current().find(Token.digest(presented)).filter(token -> !token.expiredAt(now));
+    }
+
+    @Override
+    public Set<Signal> signalsOf(String tenant) {
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        Set<Signal> signals = EnumSet.noneOf(Signal.class);
+        file.current().of(tenant).stream()
+                .filter(token -> !token.expiredAt(now))
+                .forEach(token -> signals.addAll(token.signals()));
+        return signals;
+    }
+
+    /// The quotas that are in force.
+    public Map<TenantId, Quota> quotas() {
+        return file.current().quotas();
+    }
+
+    private static TokenSet tokens(Path file, byte[] content, Parser parser, Optional<TokenSet> before)
+            throws MistakenFileException {
+        TokenSet found;
+        try {
+            found = parser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
+        } catch (CharacterCodingException e) {
+            throw new MistakenFileException(file + ": not UTF-8");
+        }
+        // A file that is being copied, or that a full disk has truncated, must not lock all clients out.
+        if (found.tokens().isEmpty() && before.isPresent() && !before.get().tokens().isEmpty()) {
+            throw new MistakenFileException(file + ": has no tokens; to refuse all clients, restart the node");
+        }
+        return found;
+    }
+}

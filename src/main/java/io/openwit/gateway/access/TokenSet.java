@@ -1,0 +1,72 @@
+package io.openwit.gateway.access;
+
+import io.openwit.gateway.limits.Quota;
+import io.openwit.model.TenantId;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The content of a tokens file: tokens, and quotas of tenants. Immutable.
+public final class TokenSet {
+    private final Map<Long, List<Entry>> byPrefix = new HashMap<>();
+    private final List<Token> tokens;
+    private final Map<String, List<Token>> byTenant = new HashMap<>();
+    private final Map<TenantId, Quota> quotas;
+
+    private record Entry(byte[] hash, Token token) {}
+
+    /// @throws IllegalArgumentException two tokens have the same id or the same hash
+    public TokenSet(List<Token> tokens, Map<TenantId, Quota> quotas) {
+        this.tokens = List.copyOf(tokens);
+        this.quotas = Map.copyOf(quotas);
+        Map<String, String> idOfHash = new HashMap<>();
+        Map<String, String> ids = new HashMap<>();
+        for (Token token : this.tokens) {
+            if (ids.put(token.id(), token.id()) != null) {
+                throw new IllegalArgumentException("two tokens have the id " + token.id());
+            }
+            String other = idOfHash.put(token.sha256(), token.id());
+            if (other != null) {
+                throw new IllegalArgumentException(
+                        "tokens " + other + " and " + token.id() + " have the same sha256");
+            }
+            byte[] hash = HexFormat.of().parseHex(token.sha256());
+            byTenant.computeIfAbsent(token.tenant().value(), tenant -> new ArrayList<>()).add(token);
+            byPrefix.computeIfAbsent(prefix(hash), prefix -> new ArrayList<>()).add(new Entry(hash, token));
+        }
+    }
+
+    public List<Token> tokens() {
+        return tokens;
+    }
+
+    /// The tokens of a tenant, including expired ones.
+    List<Token> of(String tenant) {
+        return byTenant.getOrDefault(tenant, List.of());
+    }
+
+    /// Tenants that are not in the map have no quota.
+    public Map<TenantId, Quota> quotas() {
+        return quotas;
+    }
+
+    /// Finds a token by its hash. The table is searched by the first eight bytes of the hash, which reveal nothing
+    /// about any token. Then the whole hash is compared in constant time.
+    Optional<Token> find(byte[] sha256) {
+        for (Entry entry : byPrefix.getOrDefault(prefix(sha256), List.of())) {
+            if (MessageDigest.isEqual(entry.hash, sha256)) {
+                return Optional.of(entry.token);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static long prefix(byte[] hash) {
+        return ByteBuffer.wrap(hash).getLong();
+    }
+}

@@ -1,0 +1,75 @@
+package io.openwit.gateway.limits;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Reuses byte arrays. Their capacities are powers of two and the size of the largest request. Thread-safe.
+///
+/// Each array is [RequestBody#SLACK_BYTES] longer than its capacity.
+public final class BufferPool {
+    static final int FIRST_CAPACITY = 1 << 12;
+
+    private final int maxCapacity;
+    private final long maxPooledBytes;
+    private final Queue<byte[]>[] free;
+    private final AtomicLong pooledBytes = new AtomicLong();
+
+    /// @param maxCapacity capacity of the largest array
+    /// @param maxPooledBytes most unused bytes in the pool; arrays returned beyond it are left to the garbage collector
+    public BufferPool(int maxCapacity, long maxPooledBytes) {
+        this.maxCapacity = maxCapacity;
+        this.maxPooledBytes = maxPooledBytes;
+        free = queues(indexOf(maxCapacity) + 1);
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"}) // Java cannot create an array of a generic type
+    private static Queue<byte[]>[] queues(int count) {
+        Queue<byte[]>[] queues = new Queue[count];
+        for (int i = 0; i < count; i++) {
+            queues[i] = new ConcurrentLinkedQueue<>();
+        }
+        return queues;
+    }
+
+    /// The capacity of the smallest array for this many bytes.
+    ///
+    /// @param bytes at most the largest capacity
+    int capacityFor(int bytes) {
+        return (int) Math.min(maxCapacity, (long) FIRST_CAPACITY << indexOf(bytes));
+    }
+
+    byte[] take(int capacity) {
+        byte[] array = free[indexOf(capacity)].poll();
+        if (array == null) {
+            return new byte[capacity + RequestBody.SLACK_BYTES];
+        }
+        pooledBytes.addAndGet(-array.length);
+        return array;
+    }
+
+    /// Returns an array for this many bytes. If they exceed the largest capacity, the array is new and will not be
+    /// reused.
+    public byte[] room(int bytes) {
+        return bytes > maxCapacity ? new byte[bytes + RequestBody.SLACK_BYTES] : take(capacityFor(bytes));
+    }
+
+    public void give(byte[] array) {
+        if (array.length - RequestBody.SLACK_BYTES > maxCapacity) {
+            return;
+        }
+        if (pooledBytes.addAndGet(array.length) > maxPooledBytes) {
+            pooledBytes.addAndGet(-array.length);
+            return;
+        }
+        free[indexOf(array.length - RequestBody.SLACK_BYTES)].add(array);
+    }
+
+    private static int indexOf(int bytes) {
+        int index = 0;
+        while ((long) FIRST_CAPACITY << index < bytes) {
+            index++;
+        }
+        return index;
+    }
+}

@@ -1,0 +1,187 @@
+package io.openwit.gateway.limits;
+
+import io.openwit.model.Outcome;
+import io.openwit.model.Outcome.Refusal;
+import io.openwit.model.TenantId;
+import io.openwit.telemetry.Metrics;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/// The bytes of one request after decompression. It grows as bytes arrive, and takes permits for them first.
+///
+/// Only one thread uses it at a time: first the door's thread, and after `Gateway.submit` the gateway's. While it
+/// grows, the old array exists for the time of one copy without permits.
+public final class RequestBody implements AutoCloseable {
+    /// Unused bytes after the request. The wire reader may read them.
+    public static final int SLACK_BYTES = 8;
+
+    /// Most bytes that are reserved because of an announced length.
+    public static final int MAX_EXPECTED_BYTES = 1 << 20;
+
+    private static final byte[] NONE = new byte[SLACK_BYTES];
+
+    private final Permits permits;
+    private final BufferPool pool;
+    private final Metrics metrics;
+    private final TenantId tenant;
+    private final String source;
+    private final int maxBytes;
+    private byte[] array = NONE;
+    private int length;
+    private long takenBytes;
+
+    /// Permits beyond those of the array; see [#cover].
+    private long extraBytes;
+
+    private boolean closed;
+
+    /// The caller has taken the permit for the request.
+    public RequestBody(
+            Permits permits, BufferPool pool, Metrics metrics, TenantId tenant, String source, int maxBytes) {
+        this.permits = permits;
+        this.pool = pool;
+        this.metrics = metrics;
+        this.tenant = tenant;
+        this.source = source;
+        this.maxBytes = maxBytes;
+    }
+
+    /// Reserves room for an announced length, so that less is copied later. It reserves at most [#MAX_EXPECTED_BYTES],
+    /// because the client may send less than it announced.
+    ///
+    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
+    public void expect(long bytes) throws BodyRefusedException {
+        refuseBeyondLimit(bytes);
+        ensure(Math.min(bytes, MAX_EXPECTED_BYTES));
+    }
+
+    /// Appends the remaining bytes of a buffer.
+    ///
+    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
+    public void write(ByteBuffer bytes) throws BodyRefusedException {
+        int count = bytes.remaining();
+        ensure((long) length + count);
+        bytes.get(array, length, count);
+        length += count;
+    }
+
+    /// Appends bytes.
+    ///
+    /// @throws BodyRefusedException TOO_LARGE if the request exceeds the limit, *Throttled* if there is no room. The
+    ///     body is unchanged, and the caller closes it
+    public void write(byte[] bytes, int offset, int count) throws BodyRefusedException {
+        ensure((long) length + count);
+        System.arraycopy(bytes, offset, array, length, count);
+        length += count;
+    }
+
+    /// Writes bytes into an array.
+    @FunctionalInterface
+    public interface Filler {
+        /// @param at the position of the first byte
+        void fill(byte[] array, int at) throws IOException;
+    }
+
+    /// Appends `count` bytes that `filler` writes in place.
+    ///
+    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
+    /// @throws IOException thrown by the filler; the body is unchanged
+    public void fill(int count, Filler filler) throws IOException, BodyRefusedException {
+        ensure((long) length + count);
+        filler.fill(array, length);
+        length += count;
+    }
+
+    /// The tenant whose share of the memory the request uses.
+    public TenantId tenant() {
+        return tenant;
+    }
+
+    public int length() {
+        return length;
+    }
+
+    /// The bytes are at 0 to [#length], followed by at least [#SLACK_BYTES]. The next write may replace the array.
+    public byte[] array() {
+        return array;
+    }
+
+    /// Returns the array and all permits. Further calls do nothing.
+    @Override
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        releaseArray();
+        permits.giveBytes(tenant, takenBytes + extraBytes);
+        takenBytes = 0;
+        permits.giveRequest(tenant);
+    }
+
+    /// Returns the array after the request has been read. The permits for [#length] bytes stay until [#close], because
+    /// they cover the rows in the columns.
+    public void releaseArray() {
+        if (array != NONE) {
+            pool.give(array);
+            array = NONE;
+            permits.giveBytes(tenant, takenBytes - length);
+            takenBytes = length;
+        }
+    }
+
+    /// Takes permits until [#close] for data that is made from the request, as far as it is larger than the request.
+    ///
+    /// @throws BodyRefusedException *Throttled* if there is no room
+    public void cover(long bytes) throws BodyRefusedException {
+        long more = bytes - length - extraBytes;
+        if (more <= 0) {
+            return;
+        }
+        if (!permits.takeBytes(tenant, more, takenBytes + extraBytes)) {
+            throw refused("overload", permits.throttled("the buffer for requests is full"));
+        }
+        extraBytes += more;
+    }
+
+    private void refuseBeyondLimit(long bytes) throws BodyRefusedException {
+        if (bytes > maxBytes) {
+            throw refused(
+                    "too_large",
+                    new Outcome.Rejected(
+                            Refusal.TOO_LARGE,
+                            "the request is larger than " + maxBytes + " bytes after decompression"));
+        }
+    }
+
+    private void ensure(long bytes) throws BodyRefusedException {
+        refuseBeyondLimit(bytes);
+        if (bytes + SLACK_BYTES <= array.length) {
+            return;
+        }
+        if (closed) {
+            throw new IllegalStateException("the body is closed");
+        }
+        int capacity = pool.capacityFor((int) bytes);
+        if (!permits.takeBytes(tenant, capacity - takenBytes, takenBytes)) {
+            throw refused("overload", permits.throttled("the buffer for requests is full"));
+        }
+        takenBytes = capacity;
+        byte[] larger = pool.take(capacity);
+        System.arraycopy(array, 0, larger, 0, length);
+        if (array != NONE) {
+            pool.give(array);
+        }
+        array = larger;
+    }
+
+    private BodyRefusedException refused(String reason, Outcome outcome) {
+        metrics.requestsRefused.labelValues(source, reason).inc();
+        return new BodyRefusedException(outcome);
+    }
+
+    @Override
+    public String toString() {
+        return "RequestBody[" + length + " bytes]" + (closed ? " closed" : "");
+    }
+}

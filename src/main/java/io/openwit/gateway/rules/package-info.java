@@ -1,0 +1,9 @@
+/// Finds the operator's rules for the rows of a tenant. The package `otlp.rules` says what the rules mean.
+///
+/// 1. [TenantRules] supplies the rules of a request, from the current [RuleBook].
+/// 2. [StableNames] renames attributes to their stable successors.
+/// 3. [SeenSchemas] counts the attributes that each tenant has sent.
+@NullMarked
+package io.openwit.gateway.rules;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,348 @@
+package io.openwit.gateway.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.gateway.FakeClocks;
+import io.openwit.gateway.GatewayFixture;
+import io.openwit.gateway.GatewayFixture.Limits;
+import io.openwit.gateway.access.Authentication.Known;
+import io.openwit.gateway.access.Authentication.Refused;
+import io.openwit.gateway.limits.Quota;
+import io.openwit.model.Outcome.Refusal;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.reload.MistakenFileException;
+import io.openwit.reload.ReloadedFiles;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests access: tokens, the tokens file, and the headers of requests.
+class TokensTest {
+    private static final TenantId ACME = new TenantId("acme");
+    private static final Duration CHECK = Duration.ofNanos(ReloadedFiles.CHECK_NANOS);
+
+    @TempDir
+    private Path dir;
+
+    private final FakeClocks clocks = new FakeClocks();
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private Path file;
+
+    @BeforeEach
+    void name() {
+        file = dir.resolve("tokens.yaml");
+    }
+
+    @Test
+    void aTokenIsFoundByItsHashAndByNothingElse() throws Exception {
+        Tokens tokens = open("web-1 secret-1 acme", "web-2 secret-2 other");
+
+        assertThat(tokens.find("secret-2")).hasValueSatisfying(token -> {
+            assertThat(token.id()).isEqualTo("web-2");
+            assertThat(token.tenant()).isEqualTo(new TenantId("other"));
+        });
+        assertThat(tokens.find("secret-3")).isEmpty();
+        assertThat(tokens.find("")).isEmpty();
+        assertThat(tokens.find(Token.sha256Of("secret-1"))).isEmpty();
+        assertThat(tokens.find("x".repeat(Tokens.MAX_TOKEN_CHARS + 1))).isEmpty();
+    }
+
+    @Test
+    void theHashIsSha256InHex() {
+        // Source: FIPS 180-2, appendix B.1.
+        assertThat(Token.sha256Of("abc"))
+                .isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    }
+
+    @Test
+    void anExpiredTokenIsNotKnownAnyMore() {
+        Instant expires = Instant.ofEpochSecond(0, FakeClocks.START_NANOS).plusSeconds(10);
+        Token token = new Token("t", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), expires);
+
+        assertThat(token.expiredAt(expires.minusNanos(1))).isFalse();
+        assertThat(token.expiredAt(expires)).isTrue();
+    }
+
+    @Test
+    void expiryIsJudgedByTheClockAtEachLookup() throws Exception {
+        Tokens tokens = open("web-1 secret-1 acme " + Instant.ofEpochSecond(0, FakeClocks.START_NANOS).plusSeconds(10));
+        assertThat(tokens.find("secret-1")).isPresent();
+
+        clocks.advance(Duration.ofSeconds(10));
+
+        assertThat(tokens.find("secret-1")).isEmpty();
+    }
+
+    @Test
+    void aFileThatHasChangedIsReadAgainWhenItIsWhole() throws Exception {
+        TokenFile tokens = open("web-1 secret-1 acme");
+        write("web-2 secret-2 acme", "web-3 secret-3 acme");
+
+        assertThat(tokens.watcher().step()).isFalse();
+        assertThat(tokens.find("secret-2")).isEmpty();
+        clocks.advance(CHECK);
+        assertThat(tokens.watcher().step()).as("somebody may still be writing").isFalse();
+        clocks.advance(CHECK);
+        assertThat(tokens.watcher().step()).isTrue();
+
+        assertThat(tokens.find("secret-1")).isEmpty();
+        assertThat(tokens.find("secret-2")).isPresent();
+        clocks.advance(CHECK);
+        assertThat(tokens.watcher().step()).isFalse();
+    }
+
+    @Test
+    void aBrokenOrMissingFileLeavesTheOldTokensInForceWithAnAlarm() throws Exception {
+        TokenFile tokens = open("web-1 secret-1 acme");
+        write("this is broken");
+        look(tokens);
+
+        assertThat(tokens.find("secret-1")).isPresent();
+        assertThat(telemetry.alarms().standing().get(Alarm.TOKENS_FILE.label()))
+                .contains(file.toString())
+                .contains(":1: ");
+
+        Files.delete(file);
+        look(tokens);
+        assertThat(tokens.find("secret-1")).isPresent();
+        assertThat(telemetry.alarms().standing()).containsKey(Alarm.TOKENS_FILE.label());
+
+        write("web-2 secret-2 acme");
+        look(tokens);
+        assertThat(tokens.find("secret-2")).isPresent();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void theAuditFileTellsEachRefusedChangeOnce() throws Exception {
+        TokenFile tokens = open("web-1 secret-1 acme");
+        write("this is broken");
+        look(tokens);
+        look(tokens);
+        write();
+        look(tokens);
+        look(tokens);
+
+        assertThat(telemetry.audit().take())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("file_refused", "not a token"),
+                        second -> assertThat(second).contains("file_refused", "has no tokens"));
+    }
+
+    /// This happens while the file is being copied, or after a full disk has truncated it.
+    @Test
+    void aFileWithoutTokensLocksNobodyOut() throws Exception {
+        TokenFile tokens = open("web-1 secret-1 acme");
+        write();
+        look(tokens);
+
+        assertThat(tokens.find("secret-1")).isPresent();
+        assertThat(telemetry.alarms().standing().get(Alarm.TOKENS_FILE.label())).contains("has no tokens");
+    }
+
+    /// Checks the file twice, because a change takes effect only when the file is complete.
+    private void look(TokenFile tokens) {
+        for (int i = 0; i < 2; i++) {
+            clocks.advance(CHECK);
+            tokens.watcher().step();
+        }
+    }
+
+    @Test
+    void aFileThatIsBrokenAtTheStartIsAnErrorThatNamesIt() throws Exception {
+        write("this is broken");
+
+        assertThatThrownBy(() -> TokenFile.open(file, TokensTest::parse, clocks, telemetry))
+                .isInstanceOf(MistakenFileException.class)
+                .hasMessageContaining(file.toString())
+                .hasMessageContaining(":1: ");
+        assertThatThrownBy(() ->
+                        TokenFile.open(dir.resolve("none"), TokensTest::parse, clocks, telemetry))
+                .isInstanceOf(MistakenFileException.class)
+                .hasMessageContaining("none");
+    }
+
+    @Test
+    void twoTokensWithOneIdOrOneHashAreAMistake() {
+        Token one = new Token("a", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null);
+
+        assertThatThrownBy(() -> new TokenSet(List.of(
+                        one, new Token("a", Token.sha256Of("other"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
+                .hasMessageContaining("the id a");
+        assertThatThrownBy(() -> new TokenSet(List.of(
+                        one, new Token("b", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
+                .hasMessageContaining("a and b");
+    }
+
+    @Test
+    void theTenantComesFromTheTokenInEitherHeader() throws Exception {
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), "x-auth-token");
+
+        for (Map<String, String> headers : List.of(
+                Map.of("authorization", "Bearer secret-1"),
+                Map.of("authorization", "bearer  secret-1 "),
+                Map.of("x-auth-token", "secret-1"),
+                Map.of("authorization", "Basic abc", "x-auth-token", "secret-1"),
+                Map.of("authorization", "Bearer secret-1", "x-openwit-tenant", "acme"))) {
+            assertThat(authenticator.authenticate(peer(headers::get), Signal.LOGS))
+                    .isEqualTo(new Known(new Caller(ACME, "web-1", EnumSet.of(Signal.LOGS, Signal.TRACES))));
+        }
+    }
+
+    @Test
+    void strangersForeignTenantsAndForeignSignalsAreRefusedEachInItsWay() throws Exception {
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), "x-auth-token");
+
+        assertThat(refusal(authenticator, Map.of(), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
+        assertThat(refusal(authenticator, Map.of("authorization", "Bearer wrong"), Signal.LOGS))
+                .isEqualTo(Refusal.UNAUTHENTICATED);
+        assertThat(refusal(
+                        authenticator,
+                        Map.of("authorization", "Bearer secret-1", "x-openwit-tenant", "other"),
+                        Signal.LOGS))
+                .isEqualTo(Refusal.FORBIDDEN);
+        assertThat(refusal(authenticator, Map.of("authorization", "Bearer secret-1"), Signal.METRICS))
+                .isEqualTo(Refusal.FORBIDDEN);
+    }
+
+    @Test
+    void aCertificateWithTheNameOfATenantCountsAsItsToken() throws Exception {
+        TokenFile tokens = open("web-1 secret-1 acme", "web-2 secret-2 other");
+        Authenticator authenticator = new Authenticator(tokens, "x-auth-token");
+
+        assertThat(authenticator.authenticate(certified("acme", Map.of()), Signal.LOGS))
+                .isInstanceOfSatisfying(Known.class, known -> {
+                    assertThat(known.caller().tenant()).isEqualTo(ACME);
+                    assertThat(known.caller().signals()).containsExactlyInAnyOrder(Signal.LOGS, Signal.TRACES);
+                });
+        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.METRICS)).isEqualTo(Refusal.FORBIDDEN);
+        assertThat(refusal(authenticator, certified("acme", Map.of("x-openwit-tenant", "other")), Signal.LOGS))
+                .isEqualTo(Refusal.FORBIDDEN);
+        for (String stranger : List.of("nobody", "", "../acme")) {
+            assertThat(refusal(authenticator, certified(stranger, Map.of()), Signal.LOGS))
+                    .isEqualTo(Refusal.UNAUTHENTICATED);
+        }
+    }
+
+    /// The tokens of a tenant are removed to end its access. Its quota often stays in the file.
+    @Test
+    void aCertificateWithoutACommonNameIsToldSo() throws Exception {
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), "x-auth-token");
+
+        assertThat(authenticator.authenticate(certified("", Map.of()), Signal.LOGS))
+                .isInstanceOfSatisfying(Authentication.Refused.class, refused ->
+                        assertThat(refused.outcome().detail()).startsWith("the client certificate has no common name"));
+    }
+
+    @Test
+    void aQuotaAloneGivesACertificateNoAccess() throws Exception {
+        Files.writeString(file, "");
+        Map<TenantId, Quota> quotas = Map.of(ACME, new Quota(1, 1, 1, 1));
+        TokenFile tokens = TokenFile.open(file, (_, _) -> new TokenSet(List.of(), quotas), clocks, telemetry);
+        Authenticator authenticator = new Authenticator(tokens, "x-auth-token");
+
+        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aTokenCountsMoreThanTheCertificateOfTheConnection() throws Exception {
+        Authenticator authenticator =
+                new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), "x-auth-token");
+
+        assertThat(authenticator.authenticate(
+                        certified("acme", Map.of("authorization", "Bearer secret-2")), Signal.LOGS))
+                .isInstanceOfSatisfying(
+                        Known.class,
+                        known -> assertThat(known.caller().tenant()).isEqualTo(new TenantId("other")));
+        assertThat(refusal(authenticator, certified("acme", Map.of("authorization", "Bearer wrong")), Signal.LOGS))
+                .isEqualTo(Refusal.UNAUTHENTICATED);
+    }
+
+    @Test
+    void withoutAuthenticationTheHeaderNamesTheTenantAndABadNameIsMalformed() {
+        Authenticator open = new Authenticator(null, "x-auth-token");
+
+        assertThat(open.authenticate(peer(name -> null), Signal.METRICS))
+                .isInstanceOfSatisfying(
+                        Known.class, known -> assertThat(known.caller().tenant()).isEqualTo(TenantId.DEFAULT));
+        assertThat(open.authenticate(peer(Map.of("x-openwit-tenant", "acme")::get), Signal.METRICS))
+                .isInstanceOfSatisfying(
+                        Known.class, known -> assertThat(known.caller().tenant()).isEqualTo(ACME));
+        for (String bad : List.of("", "../x", "%252e", "a\0b", "x".repeat(10_000))) {
+            assertThat(refusal(open, Map.of("x-openwit-tenant", bad), Signal.LOGS)).isEqualTo(Refusal.MALFORMED);
+        }
+    }
+
+    @Test
+    void refusalsAreCountedByDoorAndReason() throws Exception {
+        Limits limits = new Limits();
+        limits.tokens = open("web-1 secret-1 acme");
+        try (GatewayFixture at = new GatewayFixture(limits)) {
+            at.gateway.authenticate(new Peer("http", "127.0.0.1:1", Optional.empty(), _ -> null), Signal.LOGS);
+
+            assertThat(at.telemetry.metrics().requestsRefused.labelValues("http", "unauthenticated").get())
+                    .isEqualTo(1);
+        }
+    }
+
+    private static Refusal refusal(Authenticator authenticator, Map<String, String> headers, Signal signal) {
+        return refusal(authenticator, peer(headers::get), signal);
+    }
+
+    private static Refusal refusal(Authenticator authenticator, Peer peer, Signal signal) {
+        return ((Refused) authenticator.authenticate(peer, signal)).outcome().refusal();
+    }
+
+    private static Peer peer(Function<String, String> header) {
+        return new Peer("http", "127.0.0.1:1", Optional.empty(), header);
+    }
+
+    private static Peer certified(String commonName, Map<String, String> headers) {
+        return new Peer("http", "127.0.0.1:1", Optional.of(commonName), headers::get);
+    }
+
+    private TokenFile open(String... lines) throws IOException, MistakenFileException {
+        write(lines);
+        return TokenFile.open(file, TokensTest::parse, clocks, telemetry);
+    }
+
+    private void write(String... lines) throws IOException {
+        Files.write(file, List.of(lines));
+    }
+
+    /// A file with one line per token: id, token in clear text, tenant and expiry. The server uses YAML instead.
+    private static TokenSet parse(Path file, String text) throws MistakenFileException {
+        List<Token> tokens = new ArrayList<>();
+        for (String line : text.lines().toList()) {
+            String[] words = line.split(" ");
+            if (words[0].equals("this")) {
+                throw new MistakenFileException(file + ":1: not a token");
+            }
+            Instant expires = words.length > 3 ? Instant.parse(words[3]) : null;
+            tokens.add(new Token(
+                    words[0],
+                    Token.sha256Of(words[1]),
+                    new TenantId(words[2]),
+                    EnumSet.of(Signal.LOGS, Signal.TRACES),
+                    expires));
+        }
+        return new TokenSet(tokens, Map.of());
+    }
+}
