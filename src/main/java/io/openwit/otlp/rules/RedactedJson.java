@@ -10,25 +10,24 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Searches a text for members of JSON, leaves out the dropped ones, and replaces hashed values by their hash. All
 /// other bytes stay as they are. An instance makes one search, and a string with JSON in it gets a search of its own.
 ///
 /// Design note: this class follows only quotes, colons and brackets, and checks no syntax. A parser would give up on
-/// JSON that was cut off, has a flaw or stands among other text, and such JSON has the same secrets.
+/// JSON that was cut off, has a flaw or stands among other text, and such JSON has the same secrets. [LooseJson] tells
+/// its members from prose.
 public final class RedactedJson {
-    /// Keys in deeper values are matched without the keys between.
+    /// Most open brackets whose owners are kept apart. Deeper brackets share one owner, see [#follow].
     private static final int MAX_DEPTH = 256;
 
-    /// Most texts within texts that are searched.
+    /// Most texts within texts that are searched. A deeper text is left out if it may have keys.
     private static final int MAX_WRAPPINGS = 8;
 
     private static final Verdict DROPPED = new Verdict(true, false, List.of());
     private static final byte[] NOTHING = {};
-
-    /// Begins a colour code.
-    private static final byte ESCAPE = 0x1B;
 
     /// What follows the backslash of an escaped quote.
     private static final List<byte[]> ESCAPED_QUOTES =
@@ -46,6 +45,7 @@ public final class RedactedJson {
     private final Search search;
     private final byte[] text;
     private final int end;
+    private final LooseJson json;
     private final TextEdits edits;
     private final int wrappings;
 
@@ -67,6 +67,7 @@ public final class RedactedJson {
         this.end = end;
         this.edits = edits;
         this.wrappings = wrappings;
+        json = new LooseJson(text, from, end);
         edited = from;
     }
 
@@ -117,12 +118,12 @@ public final class RedactedJson {
                 at = behindEscapes(at, owner);
             } else if (text[at] != '"') {
                 owner = follow(text[at], owner);
-                at = Math.max(behindSpace(at), at + 1);
+                at = Math.max(json.behindSpace(at), at + 1);
             } else {
-                int close = closingQuote(at + 1);
-                int next = behindSpace(Math.min(close + 1, end));
+                int close = json.closingQuote(at + 1);
+                int next = json.behindSpace(Math.min(close + 1, end));
                 if (next < end && text[next] == ':') {
-                    int value = behindSpace(next + 1);
+                    int value = json.behindSpace(next + 1);
                     owner = judge(new String(content(at + 1, close), UTF_8), value);
                     at = member(at, close, value, owner);
                 } else {
@@ -147,7 +148,7 @@ public final class RedactedJson {
         }
         for (byte[] quote : ESCAPED_QUOTES) {
             if (Arrays.equals(quote, 0, quote.length, text, at, Math.min(at + quote.length, end))) {
-                int close = closingQuote(from);
+                int close = json.closingQuote(from);
                 wrapped(from, close, owner);
                 return close;
             }
@@ -163,6 +164,13 @@ public final class RedactedJson {
             objects += token == '{' ? 1 : 0;
             if (++depth <= MAX_DEPTH) {
                 owners.add(owner);
+            } else if (!owners.getLast().paths().containsAll(owner.paths())) {
+                // The shared owner has the paths of all deeper brackets, so a rule may match too much but never too
+                // little. The rules limit the number of paths.
+                List<String> paths = Stream.concat(owners.getLast().paths().stream(), owner.paths().stream())
+                        .distinct()
+                        .toList();
+                owners.set(MAX_DEPTH, new Verdict(false, false, paths));
             }
         } else if ((token == '}' || token == ']') && depth > 0) {
             objects -= token == '}' ? 1 : 0;
@@ -182,7 +190,7 @@ public final class RedactedJson {
         }
         Verdict before = ofOtlpKey;
         ofOtlpKey = key.equals("key") && value < end && text[value] == '"'
-                ? secrets.atAnyDepth(owner, new String(content(value + 1, closingQuote(value + 1)), UTF_8))
+                ? secrets.atAnyDepth(owner, new String(content(value + 1, json.closingQuote(value + 1)), UTF_8))
                 : null;
         Verdict verdict = secrets.atAnyDepth(owner, key);
         if (verdict.isSecret()) {
@@ -197,12 +205,13 @@ public final class RedactedJson {
     /// @param key with `close`: the positions of the key's quotes
     /// @return where the search continues
     private int member(int key, int close, int value, Verdict verdict) {
-        if (verdict.isDropped()) {
+        boolean isSecret = verdict.isSecret() && json.isMember(key, value, objects > 0);
+        if (isSecret && verdict.isDropped()) {
             return drop(key, value);
         }
         // An error message may quote JSON before a colon.
         wrapped(key + 1, close, owners.getLast());
-        return verdict.isHashed() ? hash(value) : value;
+        return isSecret ? hash(value) : value;
     }
 
     /// Leaves out a member, and one of the commas around it.
@@ -210,25 +219,25 @@ public final class RedactedJson {
     /// @return the position behind what was left out
     private int drop(int key, int value) {
         int before = key;
-        while (before > edited && isSpace(text[before - 1])) {
+        while (before > edited && LooseJson.isSpace(text[before - 1])) {
             before--;
         }
-        int behind = behindValue(value);
+        int behind = json.behindValue(value);
         if (before > edited && text[before - 1] == ',') {
             return replace(before - 1, behind, NOTHING);
         }
-        int next = behindSpace(behind);
-        return replace(key, next < end && text[next] == ',' ? behindSpace(next + 1) : behind, NOTHING);
+        int next = json.behindSpace(behind);
+        return replace(key, next < end && text[next] == ',' ? json.behindSpace(next + 1) : behind, NOTHING);
     }
 
     /// Replaces a value by its hash. A value that is not a string is hashed as it is written; null stays.
     ///
     /// @return the position behind the value
     private int hash(int value) {
-        int behind = behindValue(value);
+        int behind = json.behindValue(value);
         boolean isString = value < end && text[value] == '"';
         byte[] content =
-                isString ? content(value + 1, closingQuote(value + 1)) : Arrays.copyOfRange(text, value, behind);
+                isString ? content(value + 1, json.endOfString(value + 1)) : Arrays.copyOfRange(text, value, behind);
         if (!isString && (content.length == 0 || new String(content, UTF_8).equals("null"))) {
             return behind;
         }
@@ -247,7 +256,12 @@ public final class RedactedJson {
 
     /// Searches the content of a string. The keys of JSON in it have escaped quotes.
     private void wrapped(int from, int close, Verdict owner) {
-        if (wrappings < MAX_WRAPPINGS && has('\\', text, from, close) && has(':', text, from, close)) {
+        if (!has('\\', text, from, close) || !has(':', text, from, close)) {
+            return;
+        }
+        if (wrappings == MAX_WRAPPINGS) {
+            replace(from, close, NOTHING);
+        } else {
             EscapedText inner = new EscapedText(text, from, close, edits);
             new RedactedJson(search, inner.array(), 0, inner.length(), inner, wrappings + 1).run(owner);
             edited = inner.behindChanges();
@@ -256,55 +270,6 @@ public final class RedactedJson {
 
     private byte[] content(int from, int close) {
         return new EscapedText(text, from, close, edits).copy();
-    }
-
-    /// The position of the next quote that is not escaped, or the end of the text.
-    private int closingQuote(int from) {
-        int at = from;
-        while (at < end && text[at] != '"') {
-            at += text[at] == '\\' ? 2 : 1;
-        }
-        return Math.min(at, end);
-    }
-
-    /// The position behind a value, or the end of the text if the value is not closed.
-    private int behindValue(int from) {
-        int open = 0;
-        int at = from;
-        while (at < end) {
-            byte token = text[at];
-            boolean closes = token == '}' || token == ']';
-            int behindSpace = behindSpace(at);
-            if (open == 0 && (closes || token == ',' || behindSpace > at)) {
-                break;
-            }
-            open += token == '{' || token == '[' ? 1 : closes ? -1 : 0;
-            at = token == '"' ? Math.min(closingQuote(at + 1) + 1, end) : Math.max(behindSpace, at + 1);
-        }
-        return at;
-    }
-
-    /// Skips white space and the colour codes of terminals, such as `ESC[1;32m`.
-    private int behindSpace(int from) {
-        int at = from;
-        while (at < end) {
-            if (isSpace(text[at])) {
-                at++;
-            } else if (text[at] == ESCAPE && at + 1 < end && text[at + 1] == '[') {
-                at += 2;
-                while (at < end && (text[at] == ';' || (text[at] >= '0' && text[at] <= '9'))) {
-                    at++;
-                }
-                at += at < end && Character.isLetter(text[at]) ? 1 : 0;
-            } else {
-                break;
-            }
-        }
-        return at;
-    }
-
-    private static boolean isSpace(byte token) {
-        return token == ' ' || token == '\n' || token == '\r' || token == '\t';
     }
 
     private static boolean has(char wanted, byte[] text, int from, int end) {

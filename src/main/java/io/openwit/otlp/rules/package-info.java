@@ -5,6 +5,7 @@
 ///    key from them, and [Conversions] converts values to the declared types.
 /// 3. [Secrets] decides which values are dropped or hashed. [RedactedJson] removes them from texts, and
 ///    [DamagedProtobuf] from requests that cannot be read. [TextHashes] computes the hashes.
+///    [LooseJson] tells the members of JSON in a text from prose.
 /// 4. [SeenKeys] counts the keys and types that rows have had.
 @NullMarked
 package io.openwit.otlp.rules;

@@ -13,15 +13,24 @@ import java.util.StringJoiner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RedactedJsonTest {
     private static final long SEED = 20261226;
     private static final String SECRET = "tulip";
+    private static final String TRACE = "\n\tat a.b(C.java:1)\n\tat d.e(F.java:2)";
     private static final List<String> PLAIN = List.of("1.50", "null", "\"}\"", "\"\\\\\"", "\"a\\\":[,\"", "\"pin\"");
 
     private final Random random = new Random(SEED);
     private final Secrets secrets = new Secrets(new RowRules(
-            Optional.empty(), false, new Normalisation(List.of("pin"), List.of("mail"), Map.of(), KeyCase.KEEP, true)));
+            Optional.empty(),
+            false,
+            new Normalisation(
+                    List.of("pin", "session.*", "req.head.auth"),
+                    List.of("mail", "user.phone"),
+                    Map.of(),
+                    KeyCase.KEEP,
+                    true)));
     private final TextHashes hashes = new TextHashes();
 
     /// A value as it is sent, and as it must be stored.
@@ -52,9 +61,63 @@ class RedactedJsonTest {
             end///',///'pin///':///'x///',///'a            | end///',///'a
             'pin': 'x',                                    | ``
             the 'pin' is wrong: 'a':1                      | the 'pin' is wrong: 'a':1
+            12:00 stdout F   'pin': 'x',                   | `12:00 stdout F   `
+            12:00 stdout F   'pin': -1.5                   | `12:00 stdout F   `
+            got 'pin': {'a':1} today                       | got  today
+            {'a':1 'pin':'x' 'b':2}                        | {'a':1  'b':2}
+            {^[1m'pin':x,'a':1,'pin':[y]}                  | {^[1m'a':1}
             """)
     void aMemberIsFoundAmongOtherTextAndBehindEscapes(String sent, String stored) {
         assertThat(redacted(spelled(sent))).isEqualTo(spelled(stored));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "unknown flag 'pin': [see --help",
+        "unknown flag 'pin': {timeout",
+        "unknown flag 'pin': 'not found",
+        "unknown flag 'mail': 'not found",
+        "'pin': {timeout",
+        "open 'session.log': permission denied",
+        "failed, 'session.log': nullable",
+        "bad value for 'mail': 3 is too short",
+        "error='open /'session.log/': permission denied'"
+    })
+    void aQuotedWordAndAColonInProseStay(String prose) {
+        assertThat(redacted(spelled(prose))).isEqualTo(spelled(prose));
+        assertThat(redacted(spelled(prose + TRACE + " {'pin':1}"))).isEqualTo(spelled(prose + TRACE + " {}"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'tulip", "'tulip/", "['tulip", "{'a':[1,\n  'tulip',", "[tulip"})
+    void aValueThatIsCutOffEndsBeforeAStackTrace(String value) {
+        assertThat(redacted(spelled("bad {'pin':" + value + TRACE))).isEqualTo("bad {" + TRACE);
+        assertThat(redacted(spelled("bad {'mail':" + value + TRACE))).endsWith(TRACE).doesNotContain(SECRET);
+    }
+
+    @Test
+    void aClosedValueIsLeftOutWithAllItsLines() {
+        assertThat(redacted(spelled("{'pin': {\n  old: tulip\n}}"))).isEqualTo("{}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{", "range [0,5) ", "{'user':", "{'a':["})
+    void aPathIsFoundBehindAnyNumberOfOpenBrackets(String open) {
+        String json = "{'user':{'a':{},'phone':'tulip'},'req':{'head':[{'auth':'tulip'}]},'session':{'id':'tulip'}}";
+        for (int count = 0; count < 300; count++) {
+            assertThat(redacted(spelled(open.repeat(count) + json))).as("%d times", count).doesNotContain(SECRET);
+        }
+    }
+
+    @Test
+    void aTextThatIsEscapedTooOftenToBeSearchedIsLeftOut() {
+        String text = spelled("{'pin':'tulip','a':'kept'}");
+        for (int times = 1; times <= 11; times++) {
+            text = quoted(text);
+
+            assertThat(redacted(text)).as("%d times", times).doesNotContain(SECRET);
+            assertThat(redacted(text).contains("kept")).as("%d times", times).isEqualTo(times <= 8);
+        }
     }
 
     private static String spelled(String text) {
@@ -92,6 +155,13 @@ class RedactedJsonTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', value = {"/", "/'", "'", "`' `", "^[1", "{'a':", "/'pin/':1,", "/u005c", "/'a':"})
     void aLongTextIsSearchedInLinearTime(String piece) {
         assertThat(redacted(spelled("'a':" + piece.repeat(500_000 / piece.length()) + " {}, 'a', 'b':{'pin':'tulip'}")))
+                .doesNotContain(SECRET);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x'pin':1", "x 'pin':'a' ", "{'pin':[1\nx", "{'pin':'a\n", "^[1m 'pin':x"})
+    void manyDoubtfulMembersAreSearchedInLinearTime(String piece) {
+        assertThat(redacted(spelled(piece.repeat(500_000 / piece.length()) + " {'pin':'tulip'}")))
                 .doesNotContain(SECRET);
     }
 
