@@ -60,7 +60,8 @@ final class StorageComponent {
                 .withRetention(wiring.get(ConfigKeys.STORAGE_RETENTION_DAYS))
                 .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
         StorageNode storage = StorageNode.open(
-                config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(), wiring.virtualThreads());
+                config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(), wiring.virtualThreads(),
+                Thread.ofPlatform());
         StorageComponent component = new StorageComponent(wiring, storage);
         wiring.loops().start("storage-lander", storage.lander());
         wiring.loops().start("storage-parquet", storage.converter());

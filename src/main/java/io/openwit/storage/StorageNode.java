@@ -47,6 +47,7 @@ public final class StorageNode implements AutoCloseable {
     /// @param random for the nonces of landing files
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
+    /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
     /// @throws IOException the directory cannot be read or written, or has an unknown format
     public static StorageNode open(
             StorageConfig config,
@@ -54,7 +55,8 @@ public final class StorageNode implements AutoCloseable {
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry,
-            Executor executor)
+            Executor executor,
+            Thread.Builder.OfPlatform queryThreads)
             throws IOException {
         Deque<AutoCloseable> opened = new ArrayDeque<>();
         try {
@@ -65,7 +67,7 @@ public final class StorageNode implements AutoCloseable {
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            SqlStore sql = new SqlStore(store, copies, allocator);
+            SqlStore sql = new SqlStore(store, copies, allocator, queryThreads);
             opened.push(sql);
             Lander lander = new Lander(store, random);
             opened.push(lander);

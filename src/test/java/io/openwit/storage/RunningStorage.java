@@ -72,7 +72,7 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     public RunningStorage(StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
-        node = StorageNode.open(config, tokens, clocks, new Random(7), telemetry, streams);
+        node = StorageNode.open(config, tokens, clocks, new Random(7), telemetry, streams, Thread.ofPlatform());
         node.start();
         node.startInside(streams);
         run("storage-lander", node.lander());

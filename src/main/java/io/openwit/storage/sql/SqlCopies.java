@@ -19,6 +19,10 @@ final class SqlCopies {
     /// Maximum number of expressions that the copies add to a statement.
     static final int MAX_COPIED_EXPRESSIONS = 50_000;
 
+    /// Maximum number of grouping sets in a statement: a `cube` of nine columns. The engine's time to plan them grows
+    /// faster than their number, and the time limit of a query does not end it.
+    private static final int MAX_GROUPING_SETS = 512;
+
     /// A table counts as this many expressions. A view has dozens of columns, and each table adds a join to the plan.
     private static final int TABLE_SIZE = 200;
 
@@ -35,10 +39,11 @@ final class SqlCopies {
     private Map<String, Long> tables = new HashMap<>();
 
     private long copiedExpressions;
+    private int groupingSets;
 
     private SqlCopies() {}
 
-    /// @throws QueryFailedException the copies would exceed [#MAX_COPIED_EXPRESSIONS]
+    /// @throws QueryFailedException the copies would exceed [#MAX_COPIED_EXPRESSIONS] or [#MAX_GROUPING_SETS]
     static void check(Node tree) throws QueryFailedException {
         new SqlCopies().size(tree);
     }
@@ -59,6 +64,7 @@ final class SqlCopies {
     }
 
     private long sizeOfQuery(Node query) throws QueryFailedException {
+        countGroupingSets(query);
         Map<String, Long> outerAliases = aliases;
         Map<String, Long> outerTables = tables;
         aliases = new HashMap<>(aliases);
@@ -81,6 +87,17 @@ final class SqlCopies {
         aliases = outerAliases;
         tables = outerTables;
         return size;
+    }
+
+    private void countGroupingSets(Node query) throws QueryFailedException {
+        // An ordinary `group by` is one set.
+        if (query.get("group_sets") instanceof List<?> sets && sets.size() > 1) {
+            groupingSets += sets.size();
+        }
+        if (groupingSets > MAX_GROUPING_SETS) {
+            throw new QueryFailedException(INVALID, "the statement has more than " + MAX_GROUPING_SETS
+                    + " grouping sets; use `rollup`, or list the sets that you need in `grouping sets`");
+        }
     }
 
     private long sizeOfNode(Node node) throws QueryFailedException {

@@ -34,8 +34,7 @@ import org.duckdb.DuckDBConnection;
 public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SqlStore.class.getName());
     /// Maximum length of a statement. The engine's parser recurses without a limit, and a stack overflow ends the
-    /// process. That happens at 4,000 nested subqueries or 10,000 repetitions of `describe`. This limit and
-    /// [#MAX_BRACKETS] stay well below that.
+    /// process. This limit and [#MAX_BRACKETS] keep parser and planner well within the stack of [QueryThreads].
     private static final int MAX_SQL_CHARS = 32 << 10;
 
     /// Maximum number of opening brackets in a statement, nested or not.
@@ -51,6 +50,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Clocks clocks;
     private final BufferAllocator allocator;
     private final Semaphore slots;
+    private final QueryThreads threads;
 
     /// Guards the engine.
     private final ReentrantLock lock = new ReentrantLock();
@@ -58,13 +58,15 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private Engine engine;
     private boolean closed;
 
-    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator) throws SQLException, IOException {
+    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator, Thread.Builder.OfPlatform threads)
+            throws SQLException, IOException {
         this.store = store;
         this.copies = copies;
         this.config = store.config;
         this.clocks = store.clocks;
         this.allocator = allocator;
         this.slots = new Semaphore(config.maxQueries());
+        this.threads = new QueryThreads(threads);
         this.engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
     }
 
@@ -79,7 +81,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         long deadline = clocks.monotonicNanos() + config.queryTimeout().toNanos();
         takeSlot();
         try {
-            run(current(), sql, visible, deadline, sink, false);
+            threads.run(() -> run(current(), sql, visible, deadline, sink, false));
         } finally {
             slots.release();
         }

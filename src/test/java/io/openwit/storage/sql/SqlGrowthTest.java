@@ -89,6 +89,25 @@ class SqlGrowthTest {
         assertRefused("select json_serialize_sql('select 1 group by " + groups + "')", "grouping set");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "cube(a,b,c,d,e,f,g,h,i,j)",
+        "cube(a,b,c,d,e), cube(f,g,h,i,j)",
+        "cube(a,b,c,d,e,f,g,h,i) union all select 1 group by rollup(a)"
+    })
+    void theGroupingSetsOfAStatementAreLimited(String groups) {
+        assertRefused("select 1 group by " + groups, "more than 512 grouping sets");
+    }
+
+    /// Each step is within the engine's limit on nesting, but the plan of all steps needs more than 1 MiB of stack. An
+    /// overflow would end the JVM of this test.
+    @Test
+    void aChainOfStepsThatBecomesADeepPlanIsAnswered() throws QueryFailedException {
+        String steps = list(40, ", ", i -> "t" + (i + 1) + " as (" + nested("from (@ limit 9)", 20, "from t" + i) + ")");
+
+        assertThat(storage.number("with t0 as (from range(2)), " + steps + " select count(*) from t40")).isEqualTo(2);
+    }
+
     @Test
     void longOrdinaryStatementsAreAnswered() throws QueryFailedException {
         String names = list(500, " ", i -> "when " + i + " then 'case " + i + "'");
