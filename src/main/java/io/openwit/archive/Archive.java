@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.UniqueRows;
+import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
@@ -77,8 +78,6 @@ public final class Archive implements Stepper, AutoCloseable {
     private static final long COMPACTION_PAUSE_NANOS = 60 * SECOND_NANOS;
     private static final int FRAMES_PER_STEP = 64;
     private static final int FRAMES_PER_COMMIT = 65_536;
-    private static final long SHORTEST_BACKOFF_NANOS = SECOND_NANOS / 10;
-    private static final long LONGEST_BACKOFF_NANOS = 5 * SECOND_NANOS;
 
     /// After this many consecutive failures the archive may skip data to free room in the WAL. Before that, only a lag
     /// above [ArchiveConfig#maxLagBytes] causes a gap. The failures take some seconds.
@@ -565,9 +564,7 @@ public final class Archive implements Stepper, AutoCloseable {
 
     private void failed(Throwable e) {
         forget();
-        long backoff = Math.min(LONGEST_BACKOFF_NANOS, SHORTEST_BACKOFF_NANOS << Math.min(failures, 16));
-        failures++;
-        retryAtNanos = clocks.monotonicNanos() + backoff / 2 + random.nextLong(backoff / 2 + 1);
+        retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
         telemetry
                 .alarms()
                 .raise(Alarm.ARCHIVE_FAILING, config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");

@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.bulk.AppendResponse.Hello;
+import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchConsumer;
 import io.openwit.model.Bell;
@@ -83,7 +84,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     // Both fields are guarded by `connecting`. [#awaitWork] reads retryNanos without it, where a stale value does no
     // harm.
     private volatile long retryNanos;
-    private long backoffNanos;
+    private int failures;
 
     /// @param virtualThreads run gRPC's callbacks
     public BulkClient(
@@ -111,7 +112,6 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         health = new NodeHealth(clocks);
         hangs = new HangWatch(clocks);
         retryNanos = clocks.monotonicNanos();
-        backoffNanos = config.minBackoff().toNanos();
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(config.host(), config.port());
         config.tls().ifPresentOrElse(tls -> builder.sslContext(tls.forGrpc()), builder::usePlaintext);
         channel = builder.executor(virtualThreads)
@@ -379,7 +379,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
                                     + " gateway, or duplicates that it sends will not be recognised");
         }
         // There is a pause after success too, because a node may say hello and end the stream at once.
-        backoffNanos = config.minBackoff().toNanos();
+        failures = 0;
         pause();
         connectedNanos = clocks.monotonicNanos();
         stream = fresh;
@@ -398,12 +398,13 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         failing = true;
         health.failed();
         pause();
-        backoffNanos = Math.min(2 * backoffNanos, config.maxBackoff().toNanos());
+        failures++;
         telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();
         telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), why);
     }
 
     private void pause() {
-        retryNanos = clocks.monotonicNanos() + (long) (backoffNanos * (0.5 + random.nextDouble()));
+        long pauseNanos = new Backoff(config.minBackoff(), config.maxBackoff()).pauseNanos(failures);
+        retryNanos = clocks.monotonicNanos() + (long) (pauseNanos * (0.5 + random.nextDouble()));
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.bulk;
 
+import io.openwit.model.Backoff;
 import io.openwit.model.Clocks;
 import java.time.Duration;
 
@@ -15,10 +16,12 @@ final class NodeHealth {
     static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
     static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
+    private static final Backoff BACKOFF = new Backoff(FIRST_PAUSE, LONGEST_PAUSE);
+
     private final Clocks clocks;
     private int failures;
     private boolean failing;
-    private long pauseNanos = FIRST_PAUSE.toNanos();
+    private int pauses;
     private long backNanos;
 
     NodeHealth(Clocks clocks) {
@@ -39,8 +42,7 @@ final class NodeHealth {
         failures += times;
         if (!failing && failures >= MAX_FAILURES) {
             failing = true;
-            backNanos = clocks.monotonicNanos() + pauseNanos;
-            pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE.toNanos());
+            backNanos = clocks.monotonicNanos() + BACKOFF.pauseNanos(pauses++);
         }
     }
 
@@ -48,7 +50,7 @@ final class NodeHealth {
     synchronized void answered() {
         failures = 0;
         failing = false;
-        pauseNanos = FIRST_PAUSE.toNanos();
+        pauses = 0;
     }
 
     /// @param connected whether a stream to the node is open

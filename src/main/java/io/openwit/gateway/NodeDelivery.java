@@ -4,6 +4,7 @@ import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.OpenBatch.Part;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.Jitter;
+import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
@@ -12,6 +13,7 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -33,6 +35,8 @@ import java.util.logging.Logger;
 /// node, a tenant that has used up its share of the room would take the share of others, and the repeats of the rows
 /// would not be recognised. The routing leaves out a node that stays full, and then all rows of its resources move.
 final class NodeDelivery {
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+
     private static final Logger LOG = Logger.getLogger(NodeDelivery.class.getName());
 
     private final GatewayConfig config;
@@ -40,6 +44,7 @@ final class NodeDelivery {
     private final BufferPool buffers;
     private final Metrics metrics;
     private final Jitter jitter;
+    private final Backoff backoff;
     private final Executor virtualThreads;
 
     /// @param buffers the pool from which the memory of the batches came
@@ -51,6 +56,7 @@ final class NodeDelivery {
             Jitter jitter,
             Executor virtualThreads) {
         this.config = config;
+        backoff = new Backoff(config.sendBackoff(), LONGEST_PAUSE);
         this.routes = routes;
         this.buffers = buffers;
         this.metrics = telemetry.metrics();
@@ -99,7 +105,7 @@ final class NodeDelivery {
     }
 
     private Outcome offer(Key key, Batch batch, int rows) {
-        long pauseNanos = config.sendBackoff().toNanos();
+        int pauses = 0;
         Set<Route> tried = new HashSet<>();
         Route to = next(key, tried);
         if (!to.name().equals(key.route().name())) {
@@ -123,8 +129,7 @@ final class NodeDelivery {
             tried.add(to);
             Route next = next(key, tried);
             if (tried.contains(next)) {
-                LockSupport.parkNanos(this, jitter.around(pauseNanos));
-                pauseNanos *= 2;
+                LockSupport.parkNanos(this, jitter.around(backoff.pauseNanos(pauses++)));
                 next = next(key, tried);
             }
             if (!next.name().equals(to.name())) {

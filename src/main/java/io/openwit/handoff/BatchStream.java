@@ -55,15 +55,15 @@ final class BatchStream {
         if (inFlight().isEmpty()) {
             progressAtNanos = now;
         }
-        delivery.sentAtNanos = now;
         call.send(delivery.id, delivery, messages);
     }
 
     /// Notes that the endpoint has answered a batch of this stream.
     void answered(Delivery delivery, long now) {
         progressAtNanos = now;
-        if (delivery.sentAtNanos - answeredSentAtNanos > 0) {
-            answeredSentAtNanos = delivery.sentAtNanos;
+        long sentAtNanos = delivery.inFlight().sentAtNanos();
+        if (sentAtNanos - answeredSentAtNanos > 0) {
+            answeredSentAtNanos = sentAtNanos;
         }
     }
 
@@ -80,7 +80,7 @@ final class BatchStream {
     ///
     /// @return nanoseconds; 0 or less where no younger batch was answered
     long overtakenNanos() {
-        return inFlight().isEmpty() ? 0 : answeredSentAtNanos - inFlight().getFirst().sentAtNanos;
+        return inFlight().isEmpty() ? 0 : answeredSentAtNanos - inFlight().getFirst().inFlight().sentAtNanos();
     }
 
     /// For how long the endpoint has owed an answer, the end of the stream, or a connection.

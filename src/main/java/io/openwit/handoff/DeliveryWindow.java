@@ -1,6 +1,5 @@
 package io.openwit.handoff;
 
-import io.openwit.handoff.Delivery.State;
 import io.openwit.wal.Follower;
 import io.openwit.wal.WalPosition;
 import java.util.ArrayDeque;
@@ -37,7 +36,7 @@ final class DeliveryWindow {
     void add(Delivery delivery) {
         deliveries.addLast(delivery);
         if (byId.putIfAbsent(delivery.idText, delivery) != null) {
-            delivery.state = State.ANSWERED;
+            delivery.moveTo(new Delivery.Skipped());
         }
     }
 
@@ -50,7 +49,7 @@ final class DeliveryWindow {
             done++;
             follower.advance(end);
         } else {
-            last.end = end;
+            last.extendTo(end);
         }
     }
 
@@ -63,16 +62,16 @@ final class DeliveryWindow {
     void slide() {
         WalPosition end = null;
         for (Delivery first = deliveries.peekFirst();
-                first != null && first.state == State.ANSWERED;
+                first != null && first.isDone();
                 first = deliveries.peekFirst()) {
             deliveries.removeFirst();
             byId.remove(first.idText, first);
             Delivery before = lastStored;
-            if (first.isStored && (before == null || before.id.compareTo(first.id) < 0)) {
+            if (first.state() instanceof Delivery.Stored && (before == null || before.id.compareTo(first.id) < 0)) {
                 lastStored = first;
             }
             done++;
-            end = first.end;
+            end = first.end();
         }
         if (end != null) {
             follower.advance(end);

@@ -1,8 +1,8 @@
 package io.openwit.handoff;
 
 import io.openwit.deadletter.BatchLetters;
-import io.openwit.handoff.Delivery.State;
 import io.openwit.handoff.Outbox.Prepared;
+import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
@@ -72,7 +72,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private final Bell bell = new Bell();
     private final DeliveryWindow window;
     private final Lanes lanes;
-    private final Backoff readBackoff;
+    private final RandomGenerator random;
     private final LetterWriter letterWriter;
     private final Outbox outbox;
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
@@ -80,6 +80,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// New batches to read ahead for those that were sent.
     private int owedAhead;
 
+    private int readFailures;
     private long readRetryAtNanos;
     private long committed;
     private long nextCommitNanos;
@@ -144,7 +145,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         long now = clocks.monotonicNanos();
         lanes = new Lanes(
                 config, connection, window, refusals, sender, follower.name(), now, random, telemetry, this::news);
-        readBackoff = new Backoff(random);
+        this.random = random;
         readRetryAtNanos = now;
         nextCommitNanos = now;
         reader = new BatchReader(
@@ -187,12 +188,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             worked |= serveRequests(now);
             worked |= send(now);
             commit(now);
-            if (readBackoff.failing()) {
-                readBackoff.reset();
+            if (readFailures > 0) {
+                readFailures = 0;
                 telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, endpoint);
             }
         } catch (IOException e) {
-            readRetryAtNanos = now + readBackoff.next();
+            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, random);
             telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, endpoint, "the handoff to " + endpoint
                     + " cannot read the WAL, or force its position: " + e.getMessage());
         }
@@ -302,21 +303,22 @@ public final class Handoff implements Stepper, AutoCloseable {
     private void setAside(Request request, long now) throws IOException {
         outbox.putBack();
         Delivery delivery = window.find(request.batch.toString());
-        Frame frame = delivery == null || delivery.state == State.ANSWERED ? null : reader.again(delivery);
+        Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
         if (delivery == null || frame == null || !request.maySetAside.test(frame.header().tenant())) {
             request.result.complete(new SetAside.NotWaiting());
             return;
         }
-        if (delivery.state == State.IN_FLIGHT) {
+        if (delivery.state() instanceof Delivery.InFlight) {
             lanes.recall(delivery);
         }
-        Lane lane = delivery.lane;
-        if (lane == null) {
+        if (!(delivery.state() instanceof Delivery.Waiting waiting)) {
             request.result.complete(new SetAside.Refused("as it is being written to the dead letters already"));
             return;
         }
-        String why = "set aside by an operator" + (delivery.refusal == null ? "" : ": " + delivery.refusal);
-        letterWriter.write(lane, delivery, frame, Refusals.SET_ASIDE, why, reader.stream(frame), request.result);
+        String refusal = delivery.history.finalRefusal();
+        String why = "set aside by an operator" + (refusal == null ? "" : ": " + refusal);
+        letterWriter.write(
+                waiting.lane(), delivery, frame, Refusals.SET_ASIDE, why, reader.stream(frame), request.result);
     }
 
     private void commit(long now) throws IOException {

@@ -1,12 +1,16 @@
 package io.openwit.handoff;
 
+import io.openwit.handoff.Delivery.Postponed;
+import io.openwit.handoff.Delivery.Ready;
 import io.openwit.handoff.Delivery.State;
+import io.openwit.handoff.Delivery.Waiting;
+import io.openwit.model.Backoff;
 import io.openwit.model.Signal;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The batches of one signal that wait to be sent, and the streams that take them.
@@ -29,7 +33,7 @@ final class Lane {
 
     final Signal signal;
     final boolean isAlone;
-    final Backoff backoff;
+    private final RandomGenerator random;
 
     /// Batches that may go at once, by position.
     private final TreeMap<Long, Delivery> ready = new TreeMap<>();
@@ -37,10 +41,11 @@ final class Lane {
     /// The same batches in the order of their turns.
     private final TreeSet<Delivery> inTurn = new TreeSet<>(Lane::compareTurn);
 
-    /// Batches that wait for their [Delivery#retryAtNanos], the earliest first.
+    /// Batches that wait for their [Postponed#retryAtNanos], the earliest first.
     private final TreeSet<Delivery> postponed = new TreeSet<>(Lane::compareRetry);
 
     private final List<BatchStream> streams = new ArrayList<>();
+    private int failures;
     private long retryAtNanos;
     private String trouble = "";
 
@@ -54,17 +59,21 @@ final class Lane {
 
     /// @param isAlone whether each batch gets a stream of its own
     /// @param nowNanos the monotonic clock
-    Lane(Signal signal, boolean isAlone, Backoff backoff, long nowNanos) {
+    Lane(Signal signal, boolean isAlone, RandomGenerator random, long nowNanos) {
         this.signal = signal;
         this.isAlone = isAlone;
-        this.backoff = backoff;
+        this.random = random;
         retryAtNanos = nowNanos;
     }
 
     /// Times of the monotonic clock may be compared by their difference only.
     private static int compareRetry(Delivery one, Delivery other) {
-        long later = one.retryAtNanos - other.retryAtNanos;
+        long later = retryAtNanos(one) - retryAtNanos(other);
         return later == 0 ? Long.compare(one.position.bytes(), other.position.bytes()) : Long.signum(later);
+    }
+
+    private static long retryAtNanos(Delivery delivery) {
+        return ((Postponed) delivery.state()).retryAtNanos();
     }
 
     private static int compareTurn(Delivery one, Delivery other) {
@@ -76,52 +85,48 @@ final class Lane {
 
     /// Lets a batch wait here until a stream takes it.
     void await(Delivery delivery) {
-        place(delivery);
+        place(delivery, new Ready(this));
         ready.put(delivery.position.bytes(), delivery);
         inTurn.add(delivery);
     }
 
     /// Lets a batch wait here until a time of the monotonic clock.
     void awaitUntil(Delivery delivery, long retryAt) {
-        place(delivery);
-        delivery.retryAtNanos = retryAt;
-        delivery.postponed = true;
+        place(delivery, new Postponed(this, retryAt));
         postponed.add(delivery);
     }
 
-    private void place(Delivery delivery) {
-        Lane before = delivery.lane;
-        if (before != null) {
-            before.take(delivery);
+    private static void place(Delivery delivery, Waiting next) {
+        if (delivery.state() instanceof Waiting before) {
+            before.lane().take(delivery, next);
+        } else {
+            delivery.moveTo(next);
         }
-        delivery.lane = this;
-        delivery.state = State.WAITING;
     }
 
-    /// Removes a batch that waits here.
-    void take(Delivery delivery) {
-        if (delivery.postponed) {
+    /// Removes a batch that waits here, and moves it to its next state.
+    void take(Delivery delivery, State next) {
+        tookPostponed = delivery.state() instanceof Postponed;
+        if (tookPostponed) {
             postponed.remove(delivery);
         } else {
             ready.remove(delivery.position.bytes());
             inTurn.remove(delivery);
         }
-        tookPostponed = delivery.postponed;
-        delivery.postponed = false;
-        delivery.lane = null;
+        delivery.moveTo(next);
     }
 
     /// The next batch that may go now. It stays in the lane until [#take].
     @Nullable
     Delivery firstDue(long now) {
         Delivery late = postponed.isEmpty() ? null : postponed.getFirst();
-        if (late != null && now - late.retryAtNanos < 0) {
+        if (late != null && now - retryAtNanos(late) < 0) {
             late = null;
         }
         if (ready.isEmpty()) {
             return late;
         }
-        boolean overdue = late != null && !tookPostponed && now - late.retryAtNanos >= OVERDUE_NANOS;
+        boolean overdue = late != null && !tookPostponed && now - retryAtNanos(late) >= OVERDUE_NANOS;
         return overdue ? late : inTurn.getFirst();
     }
 
@@ -194,12 +199,17 @@ final class Lane {
     /// @param why empty where the endpoint itself is well
     void failed(long now, String why) {
         trouble = why;
-        retryAtNanos = now + backoff.next();
+        retryAtNanos = now + Backoff.USUAL.randomPauseNanos(failures++, random);
     }
 
     void recovered() {
         trouble = "";
-        backoff.reset();
+        failures = 0;
+    }
+
+    /// Whether the last attempt of the lane has failed.
+    boolean isFailing() {
+        return failures > 0;
     }
 
     /// Why the endpoint does not serve this lane at present; empty while it does.
@@ -224,7 +234,7 @@ final class Lane {
         if (ready.isEmpty() && postponed.isEmpty() || !hasRoomForStream() && taking() == null) {
             return Long.MAX_VALUE;
         }
-        long due = ready.isEmpty() ? Math.max(0, postponed.getFirst().retryAtNanos - now) : 0;
+        long due = ready.isEmpty() ? Math.max(0, retryAtNanos(postponed.getFirst()) - now) : 0;
         return Math.max(due, Math.max(0, retryAtNanos - now));
     }
 }

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.flight.PutMessage;
-import io.openwit.handoff.Delivery.State;
+import io.openwit.handoff.Delivery.InFlight;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
@@ -107,8 +107,8 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         connectingSinceNanos = nowNanos;
         usedAtNanos = nowNanos;
         for (Signal signal : Signal.values()) {
-            usual.put(signal, new Lane(signal, false, new Backoff(random), nowNanos));
-            alone.put(signal, new Lane(signal, true, new Backoff(random), nowNanos));
+            usual.put(signal, new Lane(signal, false, random, nowNanos));
+            alone.put(signal, new Lane(signal, true, random, nowNanos));
         }
         lanes.addAll(alone.values());
         lanes.addAll(usual.values());
@@ -204,8 +204,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         stream.lane.recovered();
         stream.answered(delivery, now);
         endTransfer(delivery, "");
-        delivery.state = State.ANSWERED;
-        delivery.isStored = true;
+        delivery.moveTo(new Delivery.Stored());
         count("answered");
         telemetry.followed(follower, delivery.id, delivery.arrivalNanos);
         refusals.taken(stream.lane.signal, delivery, now);
@@ -309,16 +308,12 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     }
 
     private void endTransfer(Delivery delivery, String why) {
-        inFlightBytes -= delivery.bytesInFlight;
-        delivery.bytesInFlight = 0;
-        Telemetry.Timing transfer = delivery.transfer;
-        if (transfer != null) {
-            delivery.transfer = null;
-            if (!why.isEmpty()) {
-                transfer.failed(why);
-            }
-            transfer.close();
+        InFlight sent = delivery.inFlight();
+        inFlightBytes -= sent.bytes();
+        if (!why.isEmpty()) {
+            sent.transfer().failed(why);
         }
+        sent.transfer().close();
     }
 
     /// Takes a batch back that is in flight. The others on its stream are sent again.
@@ -350,7 +345,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
                     + " cannot be read: " + e);
             return;
         }
-        if (lane.backoff.failing()) {
+        if (lane.isFailing()) {
             connection.retryNow(); // the lane's pause is over, and counts instead of gRPC's own
         }
         rested = false;
@@ -375,17 +370,15 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     void send(BatchStream stream, Delivery delivery, List<PutMessage> messages, int bytes, long now) {
         Lane lane = stream.lane;
         stream.send(delivery, messages, now);
-        if (delivery.sentBefore) {
+        if (delivery.wasSent()) {
             count("resent");
         }
-        delivery.sentBefore = true;
-        delivery.state = State.IN_FLIGHT;
-        delivery.bytesInFlight = bytes;
-        delivery.transfer = telemetry
+        Telemetry.Timing transfer = telemetry
                 .begin(Stage.TRANSFER)
                 .with(SpanAttribute.BATCH_ID, delivery.idText)
                 .with(SpanAttribute.SIGNAL, lane.signal.label())
                 .with(SpanAttribute.BYTES, bytes);
+        delivery.moveTo(new InFlight(now, bytes, transfer));
         inFlightBytes += bytes;
         usedAtNanos = now;
         telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);

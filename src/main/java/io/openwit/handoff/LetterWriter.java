@@ -1,7 +1,6 @@
 package io.openwit.handoff;
 
 import io.openwit.deadletter.BatchLetter;
-import io.openwit.handoff.Delivery.State;
 import io.openwit.model.Signal;
 import io.openwit.wal.Frame;
 import java.nio.ByteBuffer;
@@ -63,8 +62,7 @@ final class LetterWriter {
             CompletableFuture<SetAside> result) {
         BatchLetter letter = refusals.letter(delivery, frame, stage, why);
         ByteBuffer copy = joined(rows);
-        lane.take(delivery);
-        delivery.state = State.LEAVING;
+        lane.take(delivery, new Delivery.Leaving());
         writing++;
         executor.execute(() -> {
             String whyNot = "as its letter could not be written";
@@ -102,11 +100,11 @@ final class LetterWriter {
             if (one.whyNot.isEmpty()) {
                 lanes.count("failed");
                 refusals.settle(delivery);
-                delivery.state = State.ANSWERED;
+                delivery.moveTo(new Delivery.Skipped());
                 window.slide();
                 one.result.complete(new SetAside.Done());
             } else {
-                delivery.refusals = Math.max(delivery.refusals, Refusals.MAX_REFUSALS);
+                delivery.history.assumeRefusals(Refusals.MAX_REFUSALS);
                 refusals.postpone(lanes.alone(one.signal), delivery, one.why, one.whyNot, now);
                 one.result.complete(new SetAside.Refused(one.whyNot));
             }

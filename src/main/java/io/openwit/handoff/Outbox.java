@@ -2,7 +2,6 @@ package io.openwit.handoff;
 
 import io.openwit.fairness.FairTurns;
 import io.openwit.flight.PutMessage;
-import io.openwit.handoff.Delivery.State;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.telemetry.SpanAttribute;
@@ -118,7 +117,7 @@ final class Outbox {
     private @Nullable Prepared prepareWaiting(long now) throws IOException {
         for (Lane lane : lanes.inTurn(now)) {
             Delivery due = lane.firstDue(now);
-            if (due == null || !(due.refusal == null ? hasStream(lane, now) : letters.hasRoom())) {
+            if (due == null || !(due.history.finalRefusal() == null ? hasStream(lane, now) : letters.hasRoom())) {
                 continue;
             }
             Frame frame = reader.again(due);
@@ -126,7 +125,7 @@ final class Outbox {
                 lose(lane, due);
                 continue;
             }
-            String refusal = due.refusal;
+            String refusal = due.history.finalRefusal();
             if (refusal != null) {
                 giveUp(lane, due, frame, Refusals.TRANSFER, refusal);
                 continue;
@@ -213,7 +212,7 @@ final class Outbox {
         long turn = turns.next(frame.header().tenant(), bytes);
         Delivery delivery = new Delivery(frame, turn);
         window.add(delivery);
-        if (delivery.state == State.ANSWERED) {
+        if (delivery.isDone()) {
             window.slide();
             return null;
         }
@@ -238,9 +237,9 @@ final class Outbox {
         try (Telemetry.Timing _ =
                 telemetry.begin(Stage.PLAN).with(SpanAttribute.BATCH_ID, delivery.idText).with(SpanAttribute.SIGNAL, lane.signal.label())) {
             List<PutMessage> messages = reader.messages(frame);
-            lane.take(delivery);
+            lane.take(delivery, new Delivery.Held());
             if (lane.isAlone) {
-                delivery.sentAloneFor = frame.header().tenant();
+                delivery.history.sentAlone(frame.header().tenant());
             }
             int bytes = messages.stream().mapToInt(PutMessage::bytes).sum();
             return new Prepared(delivery, lane, messages, bytes, now);
@@ -264,8 +263,7 @@ final class Outbox {
         LOG.warning("batch was damaged in the WAL before it was stored: batch=" + delivery.id + " position="
                 + delivery.position + " endpoint=" + endpoint);
         lanes.count("lost");
-        lane.take(delivery);
-        delivery.state = State.ANSWERED;
+        lane.take(delivery, new Delivery.Skipped());
         window.slide();
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.handoff;
 import io.grpc.Status;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
+import io.openwit.model.Backoff;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
@@ -13,6 +14,7 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -70,10 +72,8 @@ final class Refusals {
     /// All batches together that stay in the WAL are sent again at this rate at most, one in 20 ms.
     private static final long PACE_NANOS = 20_000_000L;
 
-    private static final long SHORTEST_BREAK_PAUSE_NANOS = 1_000_000_000L;
-
     /// A batch may crash the endpoint's process, so it is sent less and less often.
-    private static final long LONGEST_BREAK_PAUSE_NANOS = 120_000_000_000L;
+    private static final Backoff AFTER_BREAKS = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
     private final String endpoint;
     private final int maxBatches;
@@ -139,7 +139,7 @@ final class Refusals {
     void taken(Signal signal, Delivery delivery, long now) {
         takenAtNanos.put(signal, now);
         refusingSinceNanos = null;
-        TenantId tenant = delivery.sentAloneFor;
+        TenantId tenant = delivery.history.sentAloneFor();
         if (tenant != null) {
             suspects.computeIfPresent(new Source(tenant, signal), (source, before) ->
                     before.taken + 1 >= TAKEN_IN_A_ROW
@@ -164,10 +164,7 @@ final class Refusals {
 
     /// Notes that the endpoint has refused a stream with this batch in flight.
     void refusedTogether(Delivery delivery, long now) {
-        if (!delivery.isRefused) {
-            delivery.isRefused = true;
-            delivery.refusedSinceNanos = now;
-        }
+        delivery.history.refused(now);
         if (refusingSinceNanos == null) {
             refusingSinceNanos = now;
             nextProbeNanos = now + PROBE_NANOS;
@@ -179,16 +176,16 @@ final class Refusals {
     /// @return whether the batch moves to the dead letters
     boolean refusedAlone(Signal signal, Delivery delivery, long now) {
         refusedTogether(delivery, now);
-        delivery.refusals++;
-        boolean isProven = delivery.refusals >= MAX_REFUSALS && hasTakenSince(delivery.refusedSinceNanos);
-        TenantId tenant = delivery.sentAloneFor;
+        delivery.history.countRefusal();
+        boolean isProven = delivery.history.refusals() >= MAX_REFUSALS && hasTakenSince(delivery.history.refusedSinceNanos());
+        TenantId tenant = delivery.history.sentAloneFor();
         if (tenant != null) {
             Source source = new Source(tenant, signal);
             Suspicion before = suspects.remove(source);
             isProven |= before != null && before.isProven && !hasRefusedAllFor(PROBE_NANOS, now);
             suspects.put(source, new Suspicion(now, 0, isProven));
         }
-        return delivery.refusals >= MAX_REFUSALS && (isProven || mayProbe(now));
+        return delivery.history.refusals() >= MAX_REFUSALS && (isProven || mayProbe(now));
     }
 
     private boolean mayProbe(long now) {
@@ -211,22 +208,14 @@ final class Refusals {
         return takenAtNanos.values().stream().anyMatch(at -> at - sinceNanos > 0);
     }
 
-    /// Notes that this batch, or another one in flight with it, may be the reason why streams break.
-    void brokeTogether(Delivery delivery, long now) {
-        if (!delivery.mayBreakStreams) {
-            delivery.mayBreakStreams = true;
-            delivery.breaksSinceNanos = now;
-        }
-    }
-
     /// Counts a stream that broke, or was silent, with this batch alone on it.
     ///
     /// @return whether the batch is the reason: the endpoint has taken others of its signal meanwhile
     boolean broke(Signal signal, Delivery delivery, long now) {
-        brokeTogether(delivery, now);
-        delivery.breaks++;
+        delivery.history.broke(now);
+        delivery.history.countBreak();
         Long takenAt = takenAtNanos.get(signal);
-        return takenAt != null && takenAt - delivery.breaksSinceNanos > 0;
+        return takenAt != null && takenAt - delivery.history.breaksSinceNanos() > 0;
     }
 
     /// Whether the endpoint refuses all batches at present, and may be faulty itself. Then most of them wait until it
@@ -253,12 +242,12 @@ final class Refusals {
     ///
     /// @param whyNot the reason why it does not move to the dead letters
     void postpone(Lane lane, Delivery delivery, String why, String whyNot, long now) {
-        int before = Math.max(0, delivery.refusals - 1);
-        long pause = Backoff.pause(before, Backoff.SHORTEST_NANOS, Backoff.LONGEST_NANOS, random);
-        if (delivery.refusals >= MAX_REFUSALS) {
+        int before = Math.max(0, delivery.history.refusals() - 1);
+        long pause = Backoff.USUAL.randomPauseNanos(before, random);
+        if (delivery.history.refusals() >= MAX_REFUSALS) {
             pause = Math.max(pause, stuck.size() * PACE_NANOS);
         }
-        delivery.refusal = null;
+        delivery.history.tryAgain();
         lane.awaitUntil(delivery, now + pause);
         stuck.add(delivery.id);
         raise(endpoint + " refuses batch " + delivery.id + ": " + why + "; it stays in the WAL and is sent again, "
@@ -267,8 +256,7 @@ final class Refusals {
 
     /// Lets a batch wait that breaks its stream.
     void postponeBroken(Lane lane, Delivery delivery, String why, long now) {
-        lane.awaitUntil(delivery, now + Backoff.pause(
-                delivery.breaks - 1, SHORTEST_BREAK_PAUSE_NANOS, LONGEST_BREAK_PAUSE_NANOS, random));
+        lane.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks() - 1, random));
         stuck.add(delivery.id);
         raise(endpoint + " does not answer batch " + delivery.id + ", but takes others: " + why
                 + "; it stays in the WAL and is sent again; `openwit deadletter set-aside " + delivery.id
@@ -303,7 +291,8 @@ final class Refusals {
     ///
     /// @param stage [#READ], [#TRANSFER] or [#SET_ASIDE]
     BatchLetter letter(Delivery delivery, Frame frame, String stage, String why) {
-        long sinceRefusal = !delivery.isRefused ? 0 : clocks.monotonicNanos() - delivery.refusedSinceNanos;
+        FailureHistory history = delivery.history;
+        long sinceRefusal = history.isRefused() ? clocks.monotonicNanos() - history.refusedSinceNanos() : 0;
         return new BatchLetter(
                 delivery.id,
                 frame.origin(),

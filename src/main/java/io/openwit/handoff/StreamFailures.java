@@ -77,7 +77,7 @@ final class StreamFailures {
         if (lane.isAlone) {
             for (Delivery delivery : unanswered) {
                 if (refusals.refusedAlone(lane.signal, delivery, now)) {
-                    delivery.refusal = why;
+                    delivery.history.giveUp(why);
                     lane.await(delivery);
                 } else {
                     refusals.postpone(lane, delivery, why, "until the endpoint has refused it "
@@ -121,7 +121,7 @@ final class StreamFailures {
             boolean mayBeAtFault = mayBeAtFault(lane, unanswered.getFirst());
             for (Delivery delivery : unanswered) {
                 if (mayBeAtFault) {
-                    refusals.brokeTogether(delivery, now);
+                    delivery.history.broke(now);
                     alone(lane.signal).await(delivery);
                 } else {
                     lane.await(delivery);

@@ -1,6 +1,7 @@
 package io.openwit.load;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.openwit.model.Backoff;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import java.lang.management.ManagementFactory;
@@ -46,8 +47,7 @@ public final class LoadRun implements AutoCloseable {
     /// Requests in flight on one gRPC connection if a rate is set. An HTTP/1.1 connection has one.
     public static final int LANES_AT_A_RATE = 8;
 
-    private static final long FIRST_BACKOFF_NANOS = 50_000_000;
-    private static final long MAX_BACKOFF_NANOS = 2_000_000_000;
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
     private static final long NANOS_PER_ROW_AT_MAX = 1_000;
 
     private final LoadOptions options;
@@ -397,8 +397,7 @@ public final class LoadRun implements AutoCloseable {
 
         /// Sends a request until it has a final answer, or the run ends.
         private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
-            long backoff = FIRST_BACKOFF_NANOS;
-            while (true) {
+            for (int failures = 0; ; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout().toNanos());
                 tally.bytesSent.addAndGet(export.body().remaining());
@@ -416,8 +415,7 @@ public final class LoadRun implements AutoCloseable {
                 // return at once.
                 long wait = again.delayNanos() >= 0
                         ? again.delayNanos() + jitter.nextLong(Math.max(again.delayNanos() / 8, 1_000_000))
-                        : backoff / 2 + jitter.nextLong(backoff / 2);
-                backoff = Math.min(backoff * 2, MAX_BACKOFF_NANOS);
+                        : BACKOFF.randomPauseNanos(failures, jitter);
                 if (!waitUntil(clocks.monotonicNanos() + wait, false)) {
                     return again;
                 }

@@ -1,6 +1,7 @@
 package io.openwit.metastore;
 
 import io.openwit.metastore.MetadataTables.Known;
+import io.openwit.model.Backoff;
 import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
@@ -54,8 +55,6 @@ public final class Metastore implements Stepper {
     /// The longest time between two writes, and so until a restored snapshot is detected.
     private static final long CHECK_NANOS = 5 * SECOND_NANOS;
 
-    private static final long SHORTEST_BACKOFF_NANOS = SECOND_NANOS / 10;
-    private static final long LONGEST_BACKOFF_NANOS = 5 * SECOND_NANOS;
 
     private final MetadataTables tables;
     private final Follower follower;
@@ -347,9 +346,7 @@ public final class Metastore implements Stepper {
 
     private void failed(String detail) {
         known = null;
-        failures++;
-        long backoff = Math.min(LONGEST_BACKOFF_NANOS, SHORTEST_BACKOFF_NANOS << Math.min(failures - 1, 16));
-        retryAtNanos = clocks.monotonicNanos() + backoff / 2 + random.nextLong(backoff / 2 + 1);
+        retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
         telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, detail + "; the node still accepts batches, and adds them to Postgres later");
     }
 }

@@ -9,7 +9,6 @@ import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeTransform;
 import java.lang.classfile.MethodModel;
-import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
@@ -101,7 +100,8 @@ class MutantsTest {
     void everyMistakeIsSeenAndTheLogAsItIsIsNot() throws ReflectiveOperationException {
         ClassDesc writeLoop = ClassDesc.of("io.openwit.ingest.WriteLoop");
         ClassDesc group = ClassDesc.of("io.openwit.ingest.Group");
-        ClassDesc state = ClassDesc.of("io.openwit.handoff.Delivery$State");
+        ClassDesc delivery = ClassDesc.of("io.openwit.handoff.Delivery");
+        ClassDesc state = delivery.nested("State");
         ClassDesc earlyAnswer = ClassDesc.of("io.openwit.ingest.EarlyAnswer");
 
         mustBeSeen("early acknowledgement", 1, inClass("ingest.WriteLoop", "write", (code, element) -> {
@@ -121,13 +121,11 @@ class MutantsTest {
                 inClass("wal.Keeper", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
         mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no copy of the last group", 51, inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
-        mustBeSeen("early position", 8, inClass("handoff.Lanes", "send", (code, element) -> {
-            if (element instanceof FieldInstruction field && field.name().equalsString("IN_FLIGHT")) {
-                code.getstatic(state, "ANSWERED", state);
-            } else {
-                code.with(element);
-            }
-        }));
+        mustBeSeen("early position", 8, inClass("handoff.Delivery", "isDone", instead(code -> code
+                .aload(0).getfield(delivery, "wasSent", ConstantDescs.CD_boolean)
+                .aload(0).getfield(delivery, "state", state)
+                .invokestatic(delivery, "isFinal", MethodTypeDesc.of(ConstantDescs.CD_boolean, state))
+                .ior().ireturn())));
         mustBeSeen("duplicates sent", 4, inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no letter", 4, inClass("handoff.Refusals", "keep", instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
