@@ -1,6 +1,6 @@
 package io.openwit.bench;
 
-import io.openwit.bench.ThreadShares.Part;
+import io.openwit.bench.ThreadShares.ThreadKind;
 import io.openwit.load.LoadCounts;
 import io.openwit.load.LoadReport;
 import java.util.List;
@@ -9,17 +9,17 @@ import java.util.function.ToLongFunction;
 
 /// Makes the table of [SustainedBench].
 ///
-/// @param cpu CPU time by part of the process, from the first reading to the last
+/// @param cpu CPU time by kind of thread, from the first reading to the last
 /// @param load the load up to the last reading
 /// @param hadRoom whether the volume had room for the whole measurement
-record SustainedTable(SteadyLoad steady, Readings readings, Map<Part, Long> cpu, LoadReport load, boolean hadRoom) {
+record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long> cpu, LoadReport load, boolean hadRoom) {
     /// What a node on two cores should sustain.
     private static final double TARGET_ROWS_PER_SECOND = 200_000;
 
     private static final double TARGET_STORAGE_MICROS_PER_ROW = 3;
     private static final double TARGET_STORAGE_BYTES_PER_BYTE = 0.6;
 
-    /// A rate that misses its target by no more than this part has reached it, because files are finished in steps.
+    /// A rate that misses its target by no more than this share has reached it, because files are finished in steps.
     private static final double TOLERANCE = 0.02;
 
     BenchTable table() {
@@ -82,8 +82,8 @@ record SustainedTable(SteadyLoad steady, Readings readings, Map<Part, Long> cpu,
 
     private void cpu(BenchTable table) {
         table.add("CPU of node and load", perRow(readings.growth(NodeReading::cpuNanos), NodeReading::acknowledgedRows));
-        cpu.forEach((part, nanos) -> table.add("  " + part.label(), perRow(nanos, NodeReading::acknowledgedRows)));
-        long storage = cpu.getOrDefault(Part.STORAGE, 0L);
+        cpu.forEach((kind, nanos) -> table.add("  " + kind.label(), perRow(nanos, NodeReading::acknowledgedRows)));
+        long storage = cpu.getOrDefault(ThreadKind.STORAGE, 0L);
         double stored = readings.perSecond(NodeReading::parquetRows) * readings.seconds();
         if (storage > 0 && stored > 0) {
             double micros = storage / 1e3 / stored;

@@ -6,13 +6,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The CPU time of this process by part of the node, since this object was made. Not thread-safe.
+/// The CPU time of this process by kind of thread, since this object was made. Not thread-safe.
 ///
 /// Threads end while they are measured, so [#look] should be called often. What a thread uses between the last look and
 /// its end does not count.
 final class ThreadShares {
-    /// A part of the process, with the beginnings of the names of its threads.
-    enum Part {
+    /// A kind of thread, with the beginnings of the threads' names.
+    enum ThreadKind {
         LOAD("load", SustainedBench.LOAD_THREAD, "HttpClient-"),
         GATEWAY("gateway and HTTP", "gateway-", "otlp-http"),
         WAL("WAL and archive", "wal-", "archive"),
@@ -28,7 +28,7 @@ final class ThreadShares {
         private final String label;
         private final List<String> names;
 
-        Part(String label, String... names) {
+        ThreadKind(String label, String... names) {
             this.label = label;
             this.names = List.of(names);
         }
@@ -49,15 +49,15 @@ final class ThreadShares {
         last.putAll(LinuxProcess.otherThreads());
     }
 
-    /// CPU time by part, up to the last look. Threads that belong to no part are left out.
-    Map<Part, Long> nanos() {
-        Map<Part, Long> nanos = new EnumMap<>(Part.class);
+    /// CPU time by kind, up to the last look. Threads that belong to no kind are left out.
+    Map<ThreadKind, Long> nanos() {
+        Map<ThreadKind, Long> nanos = new EnumMap<>(ThreadKind.class);
         last.forEach((number, thread) -> {
             LinuxThread earlier = before.get(number);
             long used = thread.cpuNanos() - (earlier == null ? 0 : earlier.cpuNanos());
-            for (Part part : Part.values()) {
-                if (part.has(thread)) {
-                    nanos.merge(part, used, Long::sum);
+            for (ThreadKind kind : ThreadKind.values()) {
+                if (kind.has(thread)) {
+                    nanos.merge(kind, used, Long::sum);
                 }
             }
         });

@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
 final class ArchiveCommand extends CommandGroup {
 
     /// The archive that a command reads, and the part of it.
-    static final class Part {
+    static final class ArchiveOptions {
         @Parameters(paramLabel = "DIR", description = "The data directory of a node, or its subdirectory archive.")
         private Path directory;
 
@@ -179,20 +179,20 @@ final class ArchiveCommand extends CommandGroup {
         private CommandSpec spec;
 
         @Mixin
-        private Part part = new Part();
+        private ArchiveOptions archiveOptions = new ArchiveOptions();
 
         abstract void print(ArchiveReader reader, ArchiveSelection selection, Table table, Damages damages)
                 throws IOException;
 
         @Override
         public final Integer call() throws CommandException {
-            ArchiveSelection selection = part.selection();
-            ArchiveReader reader = part.open(new LostSectors(new FileDisk()));
+            ArchiveSelection selection = archiveOptions.selection();
+            ArchiveReader reader = archiveOptions.open(new LostSectors(new FileDisk()));
             Damages damages = new Damages(spec.commandLine().getErr());
             try {
                 print(reader, selection, new Table(spec.commandLine().getOut()), damages);
             } catch (IOException e) {
-                throw part.unreadable(e);
+                throw archiveOptions.unreadable(e);
             }
             return damages.count == 0 ? ExitCode.DONE : ExitCode.FAILED;
         }
@@ -241,7 +241,7 @@ final class ArchiveCommand extends CommandGroup {
         private CommandSpec spec;
 
         @Mixin
-        private Part part = new Part();
+        private ArchiveOptions archiveOptions = new ArchiveOptions();
 
         @Option(
                 names = "--endpoint",
@@ -276,10 +276,10 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         public Integer call() throws CommandException, InterruptedException {
             ArchiveSelection selection =
-                    part.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
+                    archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
             HandoffConfig config = config();
             Disk disk = new LostSectors(new FileDisk());
-            ArchiveReader reader = part.open(disk);
+            ArchiveReader reader = archiveOptions.open(disk);
             Path answers = state != null
                     ? state
                     : reader.directory().resolve("restore-" + config.endpoint().host() + "-"

@@ -125,10 +125,10 @@ public final class ControlPlane implements Stepper {
                 .orElse(0);
     }
 
-    private synchronized void lead(long itsTerm, long asked) {
-        if (itsTerm != term) {
-            LOG.log(Level.INFO, "this node leads the control plane: term={0}", Long.toString(itsTerm));
-            term = itsTerm;
+    private synchronized void lead(long leaseTerm, long asked) {
+        if (leaseTerm != term) {
+            LOG.log(Level.INFO, "this node leads the control plane: term={0}", Long.toString(leaseTerm));
+            term = leaseTerm;
         }
         // A fifth of the lease covers a local clock that is slower than that of the store.
         endNanos = asked + lease.toNanos() * 4 / 5;

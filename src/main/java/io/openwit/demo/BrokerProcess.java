@@ -160,9 +160,9 @@ public class BrokerProcess implements AutoCloseable {
         return admin;
     }
 
-    public void create(String topic, int itsPartitions) throws IOException, InterruptedException {
-        answer(admin.createTopics(List.of(new NewTopic(topic, itsPartitions, (short) 1))).all());
-        IntStream.range(0, itsPartitions).forEach(number -> partitions.add(new TopicPartition(topic, number)));
+    public void create(String topic, int partitionCount) throws IOException, InterruptedException {
+        answer(admin.createTopics(List.of(new NewTopic(topic, partitionCount, (short) 1))).all());
+        IntStream.range(0, partitionCount).forEach(number -> partitions.add(new TopicPartition(topic, number)));
     }
 
     /// Whether a group has committed everything in the topics that were created here.

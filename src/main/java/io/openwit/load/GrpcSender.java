@@ -54,7 +54,7 @@ final class GrpcSender implements Sender {
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(target.getHost(), target.getPort());
         if (LoadOptions.isEncrypted(target)) {
-            tls.ifPresentOrElse(its -> builder.sslContext(its.forGrpc()), builder::useTransportSecurity);
+            tls.ifPresentOrElse(clientTls -> builder.sslContext(clientTls.forGrpc()), builder::useTransportSecurity);
         } else {
             builder.usePlaintext();
         }

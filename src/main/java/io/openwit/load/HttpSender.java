@@ -49,7 +49,7 @@ final class HttpSender implements Sender {
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT)
                 .executor(executor);
-        tls.ifPresent(its -> builder.sslContext(its.context()));
+        tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
         client = builder.build();
     }
 

@@ -3,7 +3,7 @@ package io.openwit.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.openwit.bench.ThreadShares.Part;
+import io.openwit.bench.ThreadShares.ThreadKind;
 import io.openwit.load.Latency;
 import io.openwit.load.LoadCounts;
 import io.openwit.load.LoadOptions.Protocol;
@@ -50,7 +50,7 @@ class SustainedTableTest {
                 new Latency(1_000_000, 2_000_000, 3_000_000, 4_000_000),
                 Map.of(Signal.LOGS, new SignalReport(counts, List.of(), List.of(), List.of(), List.of())), "", trouble);
         StringWriter out = new StringWriter();
-        new SustainedTable(new SteadyLoad(rate, 1), readings, Map.of(Part.STORAGE, 6_000_000_000L), load, true)
+        new SustainedTable(new SteadyLoad(rate, 1), readings, Map.of(ThreadKind.STORAGE, 6_000_000_000L), load, true)
                 .table()
                 .print(new PrintWriter(out));
         return out.toString();

@@ -52,7 +52,7 @@ public final class AdminClient implements AutoCloseable {
         this.token = token;
         HttpClient.Builder builder =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
-        tls.ifPresent(its -> builder.sslContext(its.context()));
+        tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
         http = builder.build();
     }
 

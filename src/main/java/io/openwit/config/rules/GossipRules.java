@@ -29,7 +29,7 @@ public final class GossipRules {
 
     /// Where gossip listens; empty if the node belongs to no cluster.
     public static Optional<HostPort> listen(Config config) {
-        return isIgnored(config) ? Optional.empty() : wished(config);
+        return isIgnored(config) ? Optional.empty() : configured(config);
     }
 
     /// Whether the keys keep the meaning that they had in the first release: none. A configuration of that release may
@@ -40,7 +40,7 @@ public final class GossipRules {
         return config.isOfFirstRelease() && !needsCluster && !found(config).isEmpty();
     }
 
-    private static Optional<HostPort> wished(Config config) {
+    private static Optional<HostPort> configured(Config config) {
         Optional<HostPort> listen = config.get(GOSSIP_LISTEN);
         return listen.isEmpty() && !config.get(GOSSIP_SEEDS).isEmpty() ? Optional.of(DEFAULT) : listen;
     }
@@ -73,7 +73,7 @@ public final class GossipRules {
     }
 
     private static List<String> found(Config config) {
-        Optional<HostPort> listen = wished(config);
+        Optional<HostPort> listen = configured(config);
         if (listen.isEmpty()) {
             return List.of();
         }
