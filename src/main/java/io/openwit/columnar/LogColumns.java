@@ -15,8 +15,8 @@ public final class LogColumns extends Columns {
             "The attribute `service.name` of the resource.");
     public final IntColumn severity = add(
             "severity", new IntColumn(true),
-            "The severity number: 1 to 4 trace, 5 to 8 debug, 9 to 12 info, 13 to 16 warn, 17 to 20 error, 21 to 24"
-                    + " fatal.");
+            "The severity number: 0 not given, 1 to 4 trace, 5 to 8 debug, 9 to 12 info, 13 to 16 warn, 17 to 20"
+                    + " error, 21 to 24 fatal.");
     public final DictColumn severityText = add(
             "severity_text", dict(),
             "The severity in the words of the source.");

@@ -27,7 +27,7 @@ public final class SpanColumns extends Columns {
             "The name of the span.");
     public final IntColumn kind = add(
             "kind", new IntColumn(true),
-            "1 internal, 2 server, 3 client, 4 producer, 5 consumer.");
+            "0 not given, 1 internal, 2 server, 3 client, 4 producer, 5 consumer.");
     public final LongColumn startTime = add(
             "start_time", LongColumn.times(),
             "When the span began.");

@@ -33,7 +33,7 @@ public final class Metrics {
     private static final Label SIGNAL = new Label("signal", "`logs`, `traces` or `metrics`");
     private static final Label SOURCE =
             new Label("source", "`grpc`, `http`, `bulk` (Arrow from exporters) or `kafka`");
-    private static final Label ENDPOINT = new Label("endpoint", "the storage endpoint");
+    private static final Label ENDPOINT = new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
     private static final Label FOLLOWER =
             new Label("follower", "`archive`, `metastore`, `handoff`, or `handoff.NAME` for one of several endpoints");
     private static final Label WINDOW = new Label("window", "`rows` or `requests`");
