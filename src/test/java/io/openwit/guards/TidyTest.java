@@ -58,6 +58,9 @@ class TidyTest {
     /// A row of a table in `docs/internals/durability-tests.md`: a guarantee and its tests.
     private static final Pattern PROMISE = Pattern.compile("(?m)^\\| (?!promise \\|)([^|]+) \\|(.*)\\|$");
 
+    /// A path such as `docs/storage.md#damage` in code.
+    private static final Pattern DOCS_PATH = Pattern.compile("(?<![\\w/])docs/[\\w/.-]+\\.(md|yaml)(#[\\w-]+)?");
+
     /// A longer line is a table cell that should be a section.
     private static final int MAX_LINE_CHARS = 700;
 
@@ -200,6 +203,23 @@ class TidyTest {
         }
 
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void documentsNamedInMainCodeExist() {
+        List<Path> files = new ArrayList<>(files(ROOT.resolve("src/main")));
+        files.addAll(List.of(ROOT.resolve("pom.xml"), ROOT.resolve("openwit"), DOCS.resolve("openwit.example.yaml")));
+
+        List<String> missing = new ArrayList<>();
+        for (Path file : files) {
+            for (MatchResult path : DOCS_PATH.matcher(read(file)).results().toList()) {
+                if (!resolves(ROOT.resolve("README.md"), path.group())) {
+                    missing.add(ROOT.relativize(file) + ": " + path.group());
+                }
+            }
+        }
+
+        assertThat(missing).isEmpty();
     }
 
     @Test
