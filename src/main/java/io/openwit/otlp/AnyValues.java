@@ -13,6 +13,10 @@ import io.openwit.otlp.rules.TextHashes;
 import io.openwit.otlp.wire.Decimals;
 import io.openwit.otlp.wire.LargeRequestException;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.ArrayTag;
+import io.openwit.otlp.wire.Tags.KeyValueTag;
+import io.openwit.otlp.wire.Tags.KvlistTag;
+import io.openwit.otlp.wire.Tags.ValueTag;
 import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +103,7 @@ public final class AnyValues {
         int end = Slice.end(value);
         int p = Slice.at(value);
         // Fast path for the most common value, a string and nothing else.
-        if (end - p > 1 && wire.bytes()[p] == 10 && wire.pass(p + 1, end) == end) {
+        if (end - p > 1 && wire.bytes()[p] == ValueTag.STRING_VALUE && wire.pass(p + 1, end) == end) {
             letter = 's';
             content = wire.content(end);
             return;
@@ -111,8 +115,10 @@ public final class AnyValues {
             p = Wire.behind(head);
             int tag = Wire.tag(head);
             switch (tag) {
-                case 10, 42, 50, 58 -> {
-                    byte member = (byte) (tag == 10 ? 's' : tag == 42 ? 'a' : tag == 50 ? 'k' : 'x');
+                case ValueTag.STRING_VALUE, ValueTag.ARRAY_VALUE, ValueTag.KVLIST_VALUE, ValueTag.BYTES_VALUE -> {
+                    byte member = (byte) (tag == ValueTag.STRING_VALUE ? 's'
+                            : tag == ValueTag.ARRAY_VALUE ? 'a'
+                            : tag == ValueTag.KVLIST_VALUE ? 'k' : 'x');
                     long part = wire.slice(p, end);
                     p = Slice.end(part);
                     checkNested(found, foundContent, depth);
@@ -124,12 +130,15 @@ public final class AnyValues {
                     }
                     found = member;
                 }
-                case 16, 24, 33, 64 -> {
+                case ValueTag.BOOL_VALUE, ValueTag.INT_VALUE, ValueTag.DOUBLE_VALUE, ValueTag.STRING_VALUE_STRINDEX -> {
                     checkNested(found, foundContent, depth);
-                    long number = tag == 33 ? wire.fixed64(p, end) : wire.varint(p, end);
-                    p = tag == 33 ? p + 8 : wire.next;
-                    found = (byte) (tag == 16 ? 'b' : tag == 24 ? 'i' : tag == 33 ? 'd' : 'n');
-                    foundContent = tag == 64 ? 0 : tag == 16 && number != 0 ? 1 : number;
+                    long number = tag == ValueTag.DOUBLE_VALUE ? wire.fixed64(p, end) : wire.varint(p, end);
+                    p = tag == ValueTag.DOUBLE_VALUE ? p + 8 : wire.next;
+                    found = (byte) (tag == ValueTag.BOOL_VALUE ? 'b'
+                            : tag == ValueTag.INT_VALUE ? 'i'
+                            : tag == ValueTag.DOUBLE_VALUE ? 'd' : 'n');
+                    foundContent = tag == ValueTag.STRING_VALUE_STRINDEX ? 0
+                            : tag == ValueTag.BOOL_VALUE && number != 0 ? 1 : number;
                 }
                 default -> p = wire.skip(head, end);
             }
@@ -172,11 +181,11 @@ public final class AnyValues {
             long head = wire.head(p, end);
             p = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> {
+                case KeyValueTag.KEY -> {
                     foundKey = wire.slice(p, end);
                     p = Slice.end(foundKey);
                 }
-                case 18 -> {
+                case KeyValueTag.VALUE -> {
                     long part = wire.slice(p, end);
                     p = Slice.end(part);
                     if (value == 0) {
@@ -279,7 +288,7 @@ public final class AnyValues {
         while (p < end) {
             long head = wire.head(p, end);
             p = Wire.behind(head);
-            if (Wire.tag(head) == 10) {
+            if (Wire.tag(head) == ArrayTag.VALUES) {
                 long element = wire.slice(p, end);
                 p = Slice.end(element);
                 if (!first) {
@@ -366,7 +375,7 @@ public final class AnyValues {
         while (p < end) {
             long head = wire.head(p, end);
             p = Wire.behind(head);
-            if (Wire.tag(head) == 10) {
+            if (Wire.tag(head) == KvlistTag.VALUES) {
                 long entry = wire.slice(p, end);
                 p = Slice.end(entry);
                 findEntry(entry, depth + 1);

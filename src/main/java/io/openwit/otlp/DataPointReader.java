@@ -6,6 +6,12 @@ import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.answer.RejectReason;
 import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.BucketsTag;
+import io.openwit.otlp.wire.Tags.ExponentialTag;
+import io.openwit.otlp.wire.Tags.HistogramTag;
+import io.openwit.otlp.wire.Tags.NumberTag;
+import io.openwit.otlp.wire.Tags.QuantileTag;
+import io.openwit.otlp.wire.Tags.SummaryTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 
@@ -66,27 +72,27 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 17 -> {
+                case NumberTag.START_TIME_UNIX_NANO -> {
                     points.start[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 25 -> {
+                case NumberTag.TIME_UNIX_NANO -> {
                     points.time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 33 -> {
+                case NumberTag.AS_DOUBLE -> {
                     value = wire.fixed64(at, end);
                     valueKind = PointValues.DOUBLE;
                     at += 8;
                 }
-                case 42 -> at = exemplar(at, end);
-                case 49 -> {
+                case NumberTag.EXEMPLARS -> at = exemplar(at, end);
+                case NumberTag.AS_INT -> {
                     value = wire.fixed64(at, end);
                     valueKind = PointValues.INT;
                     at += 8;
                 }
-                case 58 -> at = attributes.addRun(58, at, end);
-                case 64 -> {
+                case NumberTag.ATTRIBUTES -> at = attributes.addRun(NumberTag.ATTRIBUTES, at, end);
+                case NumberTag.FLAGS -> {
                     points.flags[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
@@ -105,37 +111,37 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 17 -> {
+                case HistogramTag.START_TIME_UNIX_NANO -> {
                     points.start[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 25 -> {
+                case HistogramTag.TIME_UNIX_NANO -> {
                     points.time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 33 -> {
+                case HistogramTag.COUNT -> {
                     points.count[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 41 -> at = sum(i, at, end);
-                case 49 -> {
+                case HistogramTag.SUM -> at = sum(i, at, end);
+                case HistogramTag.BUCKET_COUNTS -> {
                     points.bucketCounts.add(wire.fixed64(at, end));
                     at += 8;
                 }
-                case 50 -> at = points.bucketCounts.addFixed(wire, at, end);
-                case 57 -> {
+                case HistogramTag.PACKED_BUCKET_COUNTS -> at = points.bucketCounts.addFixed(wire, at, end);
+                case HistogramTag.EXPLICIT_BOUNDS -> {
                     points.bounds.add(wire.fixed64(at, end));
                     at += 8;
                 }
-                case 58 -> at = points.bounds.addFixed(wire, at, end);
-                case 66 -> at = exemplar(at, end);
-                case 74 -> at = attributes.addRun(74, at, end);
-                case 80 -> {
+                case HistogramTag.PACKED_EXPLICIT_BOUNDS -> at = points.bounds.addFixed(wire, at, end);
+                case HistogramTag.EXEMPLARS -> at = exemplar(at, end);
+                case HistogramTag.ATTRIBUTES -> at = attributes.addRun(HistogramTag.ATTRIBUTES, at, end);
+                case HistogramTag.FLAGS -> {
                     points.flags[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 89 -> at = min(i, at, end);
-                case 97 -> at = max(i, at, end);
+                case HistogramTag.MIN -> at = min(i, at, end);
+                case HistogramTag.MAX -> at = max(i, at, end);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -158,46 +164,46 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> at = attributes.addRun(10, at, end);
-                case 17 -> {
+                case ExponentialTag.ATTRIBUTES -> at = attributes.addRun(ExponentialTag.ATTRIBUTES, at, end);
+                case ExponentialTag.START_TIME_UNIX_NANO -> {
                     points.start[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 25 -> {
+                case ExponentialTag.TIME_UNIX_NANO -> {
                     points.time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 33 -> {
+                case ExponentialTag.COUNT -> {
                     points.count[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 41 -> at = sum(i, at, end);
-                case 48 -> {
+                case ExponentialTag.SUM -> at = sum(i, at, end);
+                case ExponentialTag.SCALE -> {
                     scale = Wire.zigZag(wire.varint(at, end));
                     at = wire.next;
                 }
-                case 57 -> {
+                case ExponentialTag.ZERO_COUNT -> {
                     zeroCount = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 66 -> {
+                case ExponentialTag.POSITIVE -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
                     positiveBuckets = row.mergeMember(EXPONENTIAL_POINT, "positive", positiveBuckets, part);
                 }
-                case 74 -> {
+                case ExponentialTag.NEGATIVE -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
                     negativeBuckets = row.mergeMember(EXPONENTIAL_POINT, "negative", negativeBuckets, part);
                 }
-                case 80 -> {
+                case ExponentialTag.FLAGS -> {
                     points.flags[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 90 -> at = exemplar(at, end);
-                case 97 -> at = min(i, at, end);
-                case 105 -> at = max(i, at, end);
-                case 113 -> {
+                case ExponentialTag.EXEMPLARS -> at = exemplar(at, end);
+                case ExponentialTag.MIN -> at = min(i, at, end);
+                case ExponentialTag.MAX -> at = max(i, at, end);
+                case ExponentialTag.ZERO_THRESHOLD -> {
                     zeroThreshold = wire.fixed64(at, end);
                     at += 8;
                 }
@@ -225,15 +231,15 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 8 -> {
+                case BucketsTag.OFFSET -> {
                     offset = Wire.zigZag(wire.varint(at, end));
                     at = wire.next;
                 }
-                case 16 -> {
+                case BucketsTag.BUCKET_COUNTS -> {
                     counts.add(wire.varint(at, end));
                     at = wire.next;
                 }
-                case 18 -> at = counts.addVarints(wire, at, end);
+                case BucketsTag.PACKED_BUCKET_COUNTS -> at = counts.addVarints(wire, at, end);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -279,26 +285,26 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 17 -> {
+                case SummaryTag.START_TIME_UNIX_NANO -> {
                     points.start[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 25 -> {
+                case SummaryTag.TIME_UNIX_NANO -> {
                     points.time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 33 -> {
+                case SummaryTag.COUNT -> {
                     points.count[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 41 -> at = sum(i, at, end);
-                case 50 -> {
+                case SummaryTag.SUM -> at = sum(i, at, end);
+                case SummaryTag.QUANTILE_VALUES -> {
                     long quantile = wire.slice(at, end);
                     at = Slice.end(quantile);
                     readQuantile(Slice.at(quantile), at);
                 }
-                case 58 -> at = attributes.addRun(58, at, end);
-                case 64 -> {
+                case SummaryTag.ATTRIBUTES -> at = attributes.addRun(SummaryTag.ATTRIBUTES, at, end);
+                case SummaryTag.FLAGS -> {
                     points.flags[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
@@ -317,11 +323,11 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 9 -> {
+                case QuantileTag.QUANTILE -> {
                     quantile = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 17 -> {
+                case QuantileTag.VALUE -> {
                     value = wire.fixed64(at, end);
                     at += 8;
                 }

@@ -11,6 +11,9 @@ import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.EntityRefTag;
+import io.openwit.otlp.wire.Tags.ResourceTag;
+import io.openwit.otlp.wire.Tags.ScopeTag;
 import io.openwit.otlp.wire.Wire;
 
 /// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
@@ -104,12 +107,12 @@ final class Envelope {
             long head = wire.head(p, end);
             p = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> p = resourceAttributes.addRun(10, p, end);
-                case 16 -> {
+                case ResourceTag.ATTRIBUTES -> p = resourceAttributes.addRun(ResourceTag.ATTRIBUTES, p, end);
+                case ResourceTag.DROPPED_ATTRIBUTES_COUNT -> {
                     resourceDropped = (int) wire.varint(p, end);
                     p = wire.next;
                 }
-                case 26 -> {
+                case ResourceTag.ENTITY_REFS -> {
                     long entity = wire.slice(p, end);
                     p = Slice.end(entity);
                     entities.put((byte) (entities.size() == 0 ? '[' : ','));
@@ -168,10 +171,10 @@ final class Envelope {
     private void readEntity(int from, int end) throws MalformedRequestException {
         entities.put((byte) '{');
         boolean first = true;
-        first = entityText(10, "\"schemaUrl\":", from, end, first);
-        first = entityText(18, "\"type\":", from, end, first);
-        first = entityKeys(26, "\"idKeys\":[", from, end, first);
-        entityKeys(34, "\"descriptionKeys\":[", from, end, first);
+        first = entityText(EntityRefTag.SCHEMA_URL, "\"schemaUrl\":", from, end, first);
+        first = entityText(EntityRefTag.TYPE, "\"type\":", from, end, first);
+        first = entityKeys(EntityRefTag.ID_KEYS, "\"idKeys\":[", from, end, first);
+        entityKeys(EntityRefTag.DESCRIPTION_KEYS, "\"descriptionKeys\":[", from, end, first);
         entities.put((byte) '}');
     }
 
@@ -255,16 +258,16 @@ final class Envelope {
             long head = wire.head(p, end);
             p = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> {
+                case ScopeTag.NAME -> {
                     name = wire.slice(p, end);
                     p = Slice.end(name);
                 }
-                case 18 -> {
+                case ScopeTag.VERSION -> {
                     version = wire.slice(p, end);
                     p = Slice.end(version);
                 }
-                case 26 -> p = scopeAttributes.addRun(26, p, end);
-                case 32 -> {
+                case ScopeTag.ATTRIBUTES -> p = scopeAttributes.addRun(ScopeTag.ATTRIBUTES, p, end);
+                case ScopeTag.DROPPED_ATTRIBUTES_COUNT -> {
                     scopeDropped = (int) wire.varint(p, end);
                     p = wire.next;
                 }

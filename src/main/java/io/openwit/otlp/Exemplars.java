@@ -4,6 +4,7 @@ import io.openwit.columnar.Column;
 import io.openwit.columnar.PointColumns;
 import io.openwit.columnar.bytes.Slice;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.ExemplarTag;
 import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
@@ -43,27 +44,27 @@ final class Exemplars extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 17 -> {
+                case ExemplarTag.TIME_UNIX_NANO -> {
                     time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 25 -> {
+                case ExemplarTag.AS_DOUBLE -> {
                     value.set(i, PointValues.DOUBLE, wire.fixed64(at, end));
                     at += 8;
                 }
-                case 34 -> {
+                case ExemplarTag.SPAN_ID -> {
                     span[i] = wire.slice(at, end);
                     at = Slice.end(span[i]);
                 }
-                case 42 -> {
+                case ExemplarTag.TRACE_ID -> {
                     trace[i] = wire.slice(at, end);
                     at = Slice.end(trace[i]);
                 }
-                case 49 -> {
+                case ExemplarTag.AS_INT -> {
                     value.set(i, PointValues.INT, wire.fixed64(at, end));
                     at += 8;
                 }
-                case 58 -> at = attributes.addRun(58, at, end);
+                case ExemplarTag.FILTERED_ATTRIBUTES -> at = attributes.addRun(ExemplarTag.FILTERED_ATTRIBUTES, at, end);
                 default -> at = wire.skip(head, end);
             }
         }

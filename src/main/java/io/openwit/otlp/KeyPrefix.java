@@ -3,6 +3,7 @@ package io.openwit.otlp;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.Tags.KeyValueTag;
 
 /// The first bytes of a KeyValue with a certain key, up to the length of its value. It assumes the usual encoding, with
 /// lengths of one byte. Many KeyValues are compared with it at once, word by word.
@@ -12,9 +13,9 @@ import io.openwit.columnar.bytes.Slice;
 /// ```
 final class KeyPrefix {
     /// Tags of the fields of a KeyValue.
-    private static final byte KEY = 10;
+    private static final byte KEY = KeyValueTag.KEY;
 
-    private static final byte VALUE = 18;
+    private static final byte VALUE = KeyValueTag.VALUE;
 
     /// Number of bytes around the key: two tags and a length.
     private static final int AROUND_BYTES = 3;

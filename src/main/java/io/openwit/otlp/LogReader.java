@@ -12,6 +12,8 @@ import io.openwit.model.Signal;
 import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.LogTag;
+import io.openwit.otlp.wire.Tags.ValueTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 import java.nio.charset.StandardCharsets;
@@ -21,9 +23,6 @@ import java.util.Arrays;
 ///
 /// Source: opentelemetry-proto 1.11, `LogRecord`.
 final class LogReader implements RowReader {
-    /// Tag of an AnyValue's member `string_value`.
-    private static final byte STRING = 10;
-
     private static final int TEXT_TAG = 1;
     private static final int ID_TAG = 2;
     private static final int EVENT_TAG = 3;
@@ -174,45 +173,45 @@ final class LogReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 9 -> {
+                case LogTag.TIME_UNIX_NANO -> {
                     time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 16 -> {
+                case LogTag.SEVERITY_NUMBER -> {
                     severity[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 26 -> {
+                case LogTag.SEVERITY_TEXT -> {
                     at = wire.pass(at, end);
                     severityText[i] = wire.content(at);
                 }
-                case 42 -> {
+                case LogTag.BODY -> {
                     at = wire.pass(at, end);
                     long part = wire.content(at);
                     body[i] = body[i] == 0 ? part : mergeBody(body[i], part);
                 }
-                case 50 -> at = attributes.addRun(50, at, end);
-                case 56 -> {
+                case LogTag.ATTRIBUTES -> at = attributes.addRun(LogTag.ATTRIBUTES, at, end);
+                case LogTag.DROPPED_ATTRIBUTES_COUNT -> {
                     dropped[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 69 -> {
+                case LogTag.FLAGS -> {
                     flags[i] = wire.fixed32(at, end);
                     at += 4;
                 }
-                case 74 -> {
+                case LogTag.TRACE_ID -> {
                     at = wire.pass(at, end);
                     trace[i] = wire.content(at);
                 }
-                case 82 -> {
+                case LogTag.SPAN_ID -> {
                     at = wire.pass(at, end);
                     span[i] = wire.content(at);
                 }
-                case 89 -> {
+                case LogTag.OBSERVED_TIME_UNIX_NANO -> {
                     observed[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 98 -> {
+                case LogTag.EVENT_NAME -> {
                     at = wire.pass(at, end);
                     event[i] = wire.content(at);
                 }
@@ -228,15 +227,15 @@ final class LogReader implements RowReader {
     private int walkUsual(int i, int from, int end) {
         byte[] bytes = wire.bytes();
         int at = from;
-        if (end - at >= 9 && bytes[at] == 9) {
+        if (end - at >= 9 && bytes[at] == LogTag.TIME_UNIX_NANO) {
             time[i] = LittleEndian.getLong(bytes, at + 1);
             at += 9;
         }
-        if (end - at >= 2 && bytes[at] == 16 && bytes[at + 1] >= 0) {
+        if (end - at >= 2 && bytes[at] == LogTag.SEVERITY_NUMBER && bytes[at + 1] >= 0) {
             severity[i] = bytes[at + 1];
             at += 2;
         }
-        if (end - at >= 2 && bytes[at] == 26) {
+        if (end - at >= 2 && bytes[at] == LogTag.SEVERITY_TEXT) {
             long text = Wire.shortSlice(bytes, at + 1, end);
             if (text < 0) {
                 return at;
@@ -244,7 +243,7 @@ final class LogReader implements RowReader {
             severityText[i] = text;
             at = Slice.end(text);
         }
-        if (end - at >= 2 && bytes[at] == 42) {
+        if (end - at >= 2 && bytes[at] == LogTag.BODY) {
             long value = Wire.shortSlice(bytes, at + 1, end);
             if (value < 0) {
                 return at;
@@ -252,20 +251,20 @@ final class LogReader implements RowReader {
             body[i] = value;
             at = Slice.end(value);
         }
-        at = attributes.addShort(50, at, end);
-        if (end - at >= 5 && bytes[at] == 69) {
+        at = attributes.addShort(LogTag.ATTRIBUTES, at, end);
+        if (end - at >= 5 && bytes[at] == LogTag.FLAGS) {
             flags[i] = LittleEndian.getInt(bytes, at + 1);
             at += 5;
         }
-        if (end - at >= 18 && bytes[at] == 74 && bytes[at + 1] == 16) {
+        if (end - at >= 18 && bytes[at] == LogTag.TRACE_ID && bytes[at + 1] == 16) {
             trace[i] = Slice.of(at + 2, 16);
             at += 18;
         }
-        if (end - at >= 10 && bytes[at] == 82 && bytes[at + 1] == 8) {
+        if (end - at >= 10 && bytes[at] == LogTag.SPAN_ID && bytes[at + 1] == 8) {
             span[i] = Slice.of(at + 2, 8);
             at += 10;
         }
-        if (end - at >= 9 && bytes[at] == 89) {
+        if (end - at >= 9 && bytes[at] == LogTag.OBSERVED_TIME_UNIX_NANO) {
             observed[i] = LittleEndian.getLong(bytes, at + 1);
             at += 9;
         }
@@ -334,7 +333,7 @@ final class LogReader implements RowReader {
         byte[] bytes = wire.bytes();
         int end = Slice.end(value);
         // Fast path for the most common body, a string and nothing else.
-        if (bytes[Slice.at(value)] == STRING) {
+        if (bytes[Slice.at(value)] == ValueTag.STRING_VALUE) {
             long text = Wire.shortSlice(bytes, Slice.at(value) + 1, end);
             if (Slice.end(text) == end && Slice.length(text) <= row.maxValueBytes()) {
                 letter[i] = 's';

@@ -11,6 +11,8 @@ import io.openwit.otlp.rules.RowRules;
 import io.openwit.otlp.rules.SeenKeys;
 import io.openwit.otlp.wire.LargeRequestException;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.EntryTag;
+import io.openwit.otlp.wire.Tags.RequestTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 
@@ -39,9 +41,9 @@ public final class OtlpReader {
     private static final byte ROW = LastRows.TAG;
 
     /// Tags of the Resource or Scope, and of the schema URL.
-    private static final byte ENVELOPE = 10;
+    private static final byte ENVELOPE = EntryTag.ENVELOPE;
 
-    private static final byte URL = 26;
+    private static final byte URL = EntryTag.SCHEMA_URL;
 
     private final RowState row;
     private final Wire wire;
@@ -190,7 +192,7 @@ public final class OtlpReader {
         while (at < end) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
-            if (Wire.tag(head) == 10) {
+            if (Wire.tag(head) == RequestTag.RESOURCE_ENTRIES) {
                 long entry = wire.slice(at, end);
                 at = Slice.end(entry);
                 resourceEntry(signal, reader, Slice.at(entry), at);

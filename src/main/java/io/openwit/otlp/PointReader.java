@@ -10,6 +10,8 @@ import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.answer.RejectReason;
 import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.DataTag;
+import io.openwit.otlp.wire.Tags.MetricTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 
@@ -107,19 +109,19 @@ final class PointReader implements RowReader {
             at = Wire.behind(head);
             int tag = Wire.tag(head);
             switch (tag) {
-                case 10 -> {
+                case MetricTag.NAME -> {
                     name = wire.slice(at, end);
                     at = Slice.end(name);
                 }
-                case 18 -> {
+                case MetricTag.DESCRIPTION -> {
                     description = wire.slice(at, end);
                     at = Slice.end(description);
                 }
-                case 26 -> {
+                case MetricTag.UNIT -> {
                     unit = wire.slice(at, end);
                     at = Slice.end(unit);
                 }
-                case 42, 58, 74, 82, 90 -> {
+                case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM, MetricTag.SUMMARY -> {
                     if (tagOfData != 0) {
                         // A later kind replaces this part, but the part must be well formed all the same.
                         row.check.memberOf(METRIC, member(tagOfData), data);
@@ -129,7 +131,7 @@ final class PointReader implements RowReader {
                     dataFrom = tagOfData == tag ? dataFrom : field;
                     tagOfData = tag;
                 }
-                case 98 -> {
+                case MetricTag.METADATA -> {
                     long entry = wire.slice(at, end);
                     at = Slice.end(entry);
                     metadataEntries.add(entry);
@@ -155,11 +157,11 @@ final class PointReader implements RowReader {
     /// The kind of metric of a tag in Metric's oneof `data`.
     private static MetricKind kind(int tag) {
         return switch (tag) {
-            case 42 -> MetricKind.GAUGE;
-            case 58 -> MetricKind.SUM;
-            case 74 -> MetricKind.HISTOGRAM;
-            case 82 -> MetricKind.EXPONENTIAL;
-            case 90 -> MetricKind.SUMMARY;
+            case MetricTag.GAUGE -> MetricKind.GAUGE;
+            case MetricTag.SUM -> MetricKind.SUM;
+            case MetricTag.HISTOGRAM -> MetricKind.HISTOGRAM;
+            case MetricTag.EXPONENTIAL_HISTOGRAM -> MetricKind.EXPONENTIAL;
+            case MetricTag.SUMMARY -> MetricKind.SUMMARY;
             default -> throw new IllegalStateException("no kind of metric has the tag " + tag);
         };
     }
@@ -215,10 +217,10 @@ final class PointReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             int tag = Wire.tag(head);
-            if (tag == 16) {
+            if (tag == DataTag.AGGREGATION_TEMPORALITY) {
                 temporality = (int) wire.varint(at, end);
                 at = wire.next;
-            } else if (tag == 24 && kind == MetricKind.SUM) {
+            } else if (tag == DataTag.IS_MONOTONIC && kind == MetricKind.SUM) {
                 monotonic = wire.varint(at, end) != 0;
                 at = wire.next;
             } else {
@@ -232,7 +234,7 @@ final class PointReader implements RowReader {
         while (at < end) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
-            if (Wire.tag(head) == 10) {
+            if (Wire.tag(head) == DataTag.DATA_POINTS) {
                 long point = wire.slice(at, end);
                 at = Slice.end(point);
                 readPoint(Slice.at(point), at);

@@ -15,6 +15,7 @@ import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages;
 import io.openwit.otlp.wire.OtlpMessages.Field;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.StatusTag;
 import io.openwit.otlp.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -25,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// Copies parts of a request without the values that the operator's rules keep out of storage: it leaves out
 /// dropped attributes, and replaces hashed values by their hash. Everything else stays as received. Not thread-safe.
 final class RedactedCopy {
-    /// Tag of the message in the status of a span.
-    private static final int STATUS_MESSAGE = 18;
-
     /// Reads values as the reader of the request did. Its fingerprints are not used.
     private final RowState row;
 
@@ -95,7 +93,7 @@ final class RedactedCopy {
         int tag = Wire.tag(head);
         MessageType message = isNeeded() ? messageOf(type, tag) : null;
         Verdict ofBody = row.rules.secrets().insideBody();
-        if (type == OtlpMessages.STATUS && tag == STATUS_MESSAGE && row.rules.secrets().reachesIntoValues()) {
+        if (type == OtlpMessages.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
             values.text(tag, wire.slice(Wire.behind(head), end), Secrets.KEPT, out);
             return;
         }

@@ -6,26 +6,13 @@ import io.openwit.otlp.rules.Secrets.Verdict;
 import io.openwit.otlp.rules.TextHashes;
 import io.openwit.otlp.wire.ByteSink;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.ArrayTag;
+import io.openwit.otlp.wire.Tags.KeyValueTag;
+import io.openwit.otlp.wire.Tags.ValueTag;
 import io.openwit.otlp.wire.Wire;
 
 /// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
 final class RedactedValues {
-    /// Tags of a KeyValue, and of the elements of an array or a kvlist.
-    private static final int KEY = 10;
-
-    private static final int VALUE = 18;
-    private static final int ELEMENT = 10;
-
-    /// Tags of the members of an AnyValue.
-    private static final int STRING = 10;
-
-    private static final int BOOL = 16;
-    private static final int INT = 24;
-    private static final int DOUBLE = 33;
-    private static final int ARRAY = 42;
-    private static final int KVLIST = 50;
-    private static final int BYTES = 58;
-
     private final RowState row;
     private final Wire wire;
     private final AnyValues values;
@@ -43,11 +30,11 @@ final class RedactedValues {
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
         out.putVarint(Integer.toUnsignedLong(tag));
         int start = out.openShort();
-        sized(KEY, wire.bytes(), values.key, out);
+        sized(KeyValueTag.KEY, wire.bytes(), values.key, out);
         if (verdict.isHashed() && values.letter != 'n') {
             hash(out);
         } else {
-            value(VALUE, verdict, depth, out);
+            value(KeyValueTag.VALUE, verdict, depth, out);
         }
         out.closeShort(start);
     }
@@ -58,9 +45,9 @@ final class RedactedValues {
                 AnyValues.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
         byte[] hash = row.hashedValues.of(letter, content, texts);
         texts.truncate(0);
-        out.putTag(VALUE);
+        out.putTag(KeyValueTag.VALUE);
         int start = out.openShort();
-        sized(STRING, hash, Slice.of(0, TextHashes.LENGTH), out);
+        sized(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH), out);
         out.closeShort(start);
     }
 
@@ -70,16 +57,16 @@ final class RedactedValues {
         out.putVarint(Integer.toUnsignedLong(tag));
         int start = out.openShort();
         switch (values.letter) {
-            case 's' -> text(STRING, content, owner, out);
-            case 'x' -> sized(BYTES, wire.bytes(), content, out);
-            case 'a' -> elements(ARRAY, content, owner, depth + 1, out);
-            case 'k' -> elements(KVLIST, content, owner, depth + 1, out);
+            case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
+            case 'x' -> sized(ValueTag.BYTES_VALUE, wire.bytes(), content, out);
+            case 'a' -> elements(ValueTag.ARRAY_VALUE, content, owner, depth + 1, out);
+            case 'k' -> elements(ValueTag.KVLIST_VALUE, content, owner, depth + 1, out);
             case 'b', 'i' -> {
-                out.putTag(values.letter == 'b' ? BOOL : INT);
+                out.putTag(values.letter == 'b' ? ValueTag.BOOL_VALUE : ValueTag.INT_VALUE);
                 out.putVarint(content);
             }
             case 'd' -> {
-                out.putTag(DOUBLE);
+                out.putTag(ValueTag.DOUBLE_VALUE);
                 out.putFixed64(content);
             }
             default -> {}
@@ -106,19 +93,19 @@ final class RedactedValues {
         while (at < end) {
             long head = wire.head(at, end);
             at = wire.skip(head, end);
-            if (Wire.tag(head) != ELEMENT) {
+            if (Wire.tag(head) != ArrayTag.VALUES) {
                 continue;
             }
             long element = wire.slice(Wire.behind(head), end);
-            if (tag == ARRAY) {
+            if (tag == ValueTag.ARRAY_VALUE) {
                 values.open(element, depth);
-                value(ELEMENT, owner, depth, out);
+                value(ArrayTag.VALUES, owner, depth, out);
                 continue;
             }
             values.openEntry(element, depth);
             Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), values.key));
             if (!verdict.isDropped()) {
-                entry(ELEMENT, verdict, depth, out);
+                entry(ArrayTag.VALUES, verdict, depth, out);
             }
         }
         out.closeShort(start);

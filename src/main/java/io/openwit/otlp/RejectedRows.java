@@ -11,6 +11,10 @@ import io.openwit.otlp.wire.LargeRequestException;
 import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.DataTag;
+import io.openwit.otlp.wire.Tags.EntryTag;
+import io.openwit.otlp.wire.Tags.MetricTag;
+import io.openwit.otlp.wire.Tags.RequestTag;
 import io.openwit.otlp.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
@@ -197,9 +201,14 @@ public final class RejectedRows {
     /// Whether a field contains rows, directly or in its submessages.
     private static boolean leadsToRows(int level, int tag) {
         return switch (level) {
-            case 0, POINT_LEVEL -> tag == 10;
-            case 1, ROW_LEVEL -> tag == 18;
-            default -> tag == 42 || tag == 58 || tag == 74 || tag == 82 || tag == 90;
+            case 0 -> tag == RequestTag.RESOURCE_ENTRIES;
+            case POINT_LEVEL -> tag == DataTag.DATA_POINTS;
+            case 1, ROW_LEVEL -> tag == EntryTag.CONTENT;
+            default -> tag == MetricTag.GAUGE
+                    || tag == MetricTag.SUM
+                    || tag == MetricTag.HISTOGRAM
+                    || tag == MetricTag.EXPONENTIAL_HISTOGRAM
+                    || tag == MetricTag.SUMMARY;
         };
     }
 

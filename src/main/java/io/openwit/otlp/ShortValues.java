@@ -2,6 +2,7 @@ package io.openwit.otlp;
 
 import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.columnar.bytes.Slice;
+import io.openwit.otlp.wire.Tags.ValueTag;
 
 /// Reads values of one type whose keys are known, as long as they have the usual encoding: lengths of one byte, and
 /// nothing after the value. The bytes before a value are then known, so they are compared instead of parsed.
@@ -11,10 +12,10 @@ import io.openwit.columnar.bytes.Slice;
 /// index of the first value with another type or encoding, or `end`.
 final class ShortValues {
     /// Tags of AnyValue's members, shifted to the second byte of the head.
-    private static final int STRING = 10 << 8;
+    private static final int STRING = ValueTag.STRING_VALUE << 8;
 
-    private static final int INT = 24 << 8;
-    private static final int DOUBLE = 33 << 8;
+    private static final int INT = ValueTag.INT_VALUE << 8;
+    private static final int DOUBLE = ValueTag.DOUBLE_VALUE << 8;
 
     /// Bytes before a string: the length of the AnyValue, its tag, and the length of the string.
     private static final int TEXT_HEAD_BYTES = 3;

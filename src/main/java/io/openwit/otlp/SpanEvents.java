@@ -4,6 +4,7 @@ import io.openwit.columnar.Column;
 import io.openwit.columnar.SpanColumns;
 import io.openwit.columnar.bytes.Slice;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.EventTag;
 import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
@@ -39,16 +40,16 @@ final class SpanEvents extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 9 -> {
+                case EventTag.TIME_UNIX_NANO -> {
                     time[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 18 -> {
+                case EventTag.NAME -> {
                     name[i] = wire.slice(at, end);
                     at = Slice.end(name[i]);
                 }
-                case 26 -> at = attributes.addRun(26, at, end);
-                case 32 -> {
+                case EventTag.ATTRIBUTES -> at = attributes.addRun(EventTag.ATTRIBUTES, at, end);
+                case EventTag.DROPPED_ATTRIBUTES_COUNT -> {
                     dropped[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }

@@ -4,6 +4,7 @@ import io.openwit.columnar.Column;
 import io.openwit.columnar.SpanColumns;
 import io.openwit.columnar.bytes.Slice;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.LinkTag;
 import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 
@@ -47,24 +48,24 @@ final class SpanLinks extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> {
+                case LinkTag.TRACE_ID -> {
                     trace[i] = wire.slice(at, end);
                     at = Slice.end(trace[i]);
                 }
-                case 18 -> {
+                case LinkTag.SPAN_ID -> {
                     span[i] = wire.slice(at, end);
                     at = Slice.end(span[i]);
                 }
-                case 26 -> {
+                case LinkTag.TRACE_STATE -> {
                     state[i] = wire.slice(at, end);
                     at = Slice.end(state[i]);
                 }
-                case 34 -> at = attributes.addRun(34, at, end);
-                case 40 -> {
+                case LinkTag.ATTRIBUTES -> at = attributes.addRun(LinkTag.ATTRIBUTES, at, end);
+                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> {
                     dropped[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 53 -> {
+                case LinkTag.FLAGS -> {
                     flags[i] = wire.fixed32(at, end);
                     at += 4;
                 }

@@ -13,6 +13,8 @@ import io.openwit.otlp.answer.RejectReason;
 import io.openwit.otlp.rules.Secrets;
 import io.openwit.otlp.wire.MalformedRequestException;
 import io.openwit.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.otlp.wire.Tags.SpanTag;
+import io.openwit.otlp.wire.Tags.StatusTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 
@@ -161,36 +163,36 @@ final class SpanReader implements RowReader {
     private int walkUsual(int i, int from, int end) throws MalformedRequestException {
         byte[] bytes = wire.bytes();
         int at = from;
-        if (end - at >= 18 && bytes[at] == 10 && bytes[at + 1] == 16) {
+        if (end - at >= 18 && bytes[at] == SpanTag.TRACE_ID && bytes[at + 1] == 16) {
             trace[i] = Slice.of(at + 2, 16);
             at += 18;
         }
-        if (end - at >= 10 && bytes[at] == 18 && bytes[at + 1] == 8) {
+        if (end - at >= 10 && bytes[at] == SpanTag.SPAN_ID && bytes[at + 1] == 8) {
             span[i] = Slice.of(at + 2, 8);
             at += 10;
         }
-        if (end - at >= 10 && bytes[at] == 34 && bytes[at + 1] == 8) {
+        if (end - at >= 10 && bytes[at] == SpanTag.PARENT_SPAN_ID && bytes[at + 1] == 8) {
             parent[i] = Slice.of(at + 2, 8);
             at += 10;
         }
-        if (end - at >= 2 && bytes[at] == 42) {
+        if (end - at >= 2 && bytes[at] == SpanTag.NAME) {
             at = wire.pass(at + 1, end);
             name[i] = wire.content(at);
         }
-        if (end - at >= 2 && bytes[at] == 48 && bytes[at + 1] >= 0) {
+        if (end - at >= 2 && bytes[at] == SpanTag.KIND && bytes[at + 1] >= 0) {
             kind[i] = bytes[at + 1];
             at += 2;
         }
-        if (end - at >= 18 && bytes[at] == 57 && bytes[at + 9] == 65) {
+        if (end - at >= 18 && bytes[at] == SpanTag.START_TIME_UNIX_NANO && bytes[at + 9] == SpanTag.END_TIME_UNIX_NANO) {
             start[i] = LittleEndian.getLong(bytes, at + 1);
             finish[i] = LittleEndian.getLong(bytes, at + 10);
             at += 18;
         }
-        if (end - at >= 2 && bytes[at] == 74) {
-            at = attributes.addRun(74, at + 1, end);
+        if (end - at >= 2 && bytes[at] == SpanTag.ATTRIBUTES) {
+            at = attributes.addRun(SpanTag.ATTRIBUTES, at + 1, end);
         }
         // The tag of the flags has two bytes.
-        if (end - at >= 6 && bytes[at] == (byte) 133 && bytes[at + 1] == 1) {
+        if (end - at >= 6 && bytes[at] == (byte) SpanTag.FLAGS && bytes[at + 1] == 1) {
             flags[i] = LittleEndian.getInt(bytes, at + 2);
             at += 6;
         }
@@ -204,67 +206,67 @@ final class SpanReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 10 -> {
+                case SpanTag.TRACE_ID -> {
                     trace[i] = wire.slice(at, end);
                     at = Slice.end(trace[i]);
                 }
-                case 18 -> {
+                case SpanTag.SPAN_ID -> {
                     span[i] = wire.slice(at, end);
                     at = Slice.end(span[i]);
                 }
-                case 26 -> {
+                case SpanTag.TRACE_STATE -> {
                     state[i] = wire.slice(at, end);
                     at = Slice.end(state[i]);
                 }
-                case 34 -> {
+                case SpanTag.PARENT_SPAN_ID -> {
                     parent[i] = wire.slice(at, end);
                     at = Slice.end(parent[i]);
                 }
-                case 42 -> {
+                case SpanTag.NAME -> {
                     name[i] = wire.slice(at, end);
                     at = Slice.end(name[i]);
                 }
-                case 48 -> {
+                case SpanTag.KIND -> {
                     kind[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 57 -> {
+                case SpanTag.START_TIME_UNIX_NANO -> {
                     start[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 65 -> {
+                case SpanTag.END_TIME_UNIX_NANO -> {
                     finish[i] = wire.fixed64(at, end);
                     at += 8;
                 }
-                case 74 -> at = attributes.addRun(74, at, end);
-                case 80 -> {
+                case SpanTag.ATTRIBUTES -> at = attributes.addRun(SpanTag.ATTRIBUTES, at, end);
+                case SpanTag.DROPPED_ATTRIBUTES_COUNT -> {
                     droppedAttributes[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 90 -> {
+                case SpanTag.EVENTS -> {
                     long event = wire.slice(at, end);
                     at = Slice.end(event);
                     events.read(event);
                 }
-                case 96 -> {
+                case SpanTag.DROPPED_EVENTS_COUNT -> {
                     droppedEvents[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 106 -> {
+                case SpanTag.LINKS -> {
                     long link = wire.slice(at, end);
                     at = Slice.end(link);
                     links.read(link);
                 }
-                case 112 -> {
+                case SpanTag.DROPPED_LINKS_COUNT -> {
                     droppedLinks[i] = (int) wire.varint(at, end);
                     at = wire.next;
                 }
-                case 122 -> {
+                case SpanTag.STATUS -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
                     status = row.mergeMember(SPAN, "status", status, part);
                 }
-                case 133 -> {
+                case SpanTag.FLAGS -> {
                     flags[i] = wire.fixed32(at, end);
                     at += 4;
                 }
@@ -346,11 +348,11 @@ final class SpanReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case 18 -> {
+                case StatusTag.MESSAGE -> {
                     message = wire.slice(at, end);
                     at = Slice.end(message);
                 }
-                case 24 -> {
+                case StatusTag.CODE -> {
                     code = (int) wire.varint(at, end);
                     at = wire.next;
                 }

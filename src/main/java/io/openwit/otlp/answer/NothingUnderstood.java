@@ -4,6 +4,13 @@ import io.openwit.columnar.bytes.Slice;
 import io.openwit.model.Signal;
 import io.openwit.otlp.rules.ReaderLimits;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Tags.DataTag;
+import io.openwit.otlp.wire.Tags.EntryTag;
+import io.openwit.otlp.wire.Tags.LogTag;
+import io.openwit.otlp.wire.Tags.MetricTag;
+import io.openwit.otlp.wire.Tags.NumberTag;
+import io.openwit.otlp.wire.Tags.RequestTag;
+import io.openwit.otlp.wire.Tags.SpanTag;
 import io.openwit.otlp.wire.Wire;
 import io.openwit.otlp.wire.WireCheck;
 import java.util.Optional;
@@ -18,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// rows of one signal can often be read as rows of another one, without a time and with meaningless content.
 public final class NothingUnderstood {
     /// Tags that lead to the rows of any request, from the outside to the inside: resources, scopes, rows.
-    private static final int[] TO_ROWS = {10, 18, 18};
+    private static final int[] TO_ROWS = {RequestTag.RESOURCE_ENTRIES, EntryTag.CONTENT, EntryTag.CONTENT};
 
     private static final int TRACE_ID_BYTES = 16;
     private static final int SPAN_ID_BYTES = 8;
@@ -124,11 +131,13 @@ public final class NothingUnderstood {
             int content = Wire.behind(head);
             at = wire.skip(head, end);
             switch (Wire.tag(head)) {
-                case 9, 89 -> hasLogTime = true;
-                case 57, 65 -> hasSpanTime = true;
-                case 10 -> firstText = Slice.length(wire.slice(content, end));
-                case 18 -> secondText = Slice.length(wire.slice(content, end));
-                case 42, 58, 74, 82, 90 -> hasPoint |= hasPoint(wire.slice(content, end));
+                case LogTag.TIME_UNIX_NANO, LogTag.OBSERVED_TIME_UNIX_NANO -> hasLogTime = true;
+                case SpanTag.START_TIME_UNIX_NANO, SpanTag.END_TIME_UNIX_NANO -> hasSpanTime = true;
+                // In a metric, these two are the name and the description.
+                case SpanTag.TRACE_ID -> firstText = Slice.length(wire.slice(content, end));
+                case SpanTag.SPAN_ID -> secondText = Slice.length(wire.slice(content, end));
+                case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM,
+                        MetricTag.SUMMARY -> hasPoint |= hasPoint(wire.slice(content, end));
                 default -> {}
             }
         }
@@ -148,7 +157,7 @@ public final class NothingUnderstood {
             int end = Slice.end(data);
             while (at < end) {
                 long head = wire.head(at, end);
-                if (Wire.tag(head) == 10) {
+                if (Wire.tag(head) == DataTag.DATA_POINTS) {
                     return hasPointTime(wire.slice(Wire.behind(head), end));
                 }
                 at = wire.skip(head, end);
@@ -164,7 +173,7 @@ public final class NothingUnderstood {
         int at = Slice.at(point);
         while (at < Slice.end(point)) {
             long head = wire.head(at, Slice.end(point));
-            found |= Wire.tag(head) == 25;
+            found |= Wire.tag(head) == NumberTag.TIME_UNIX_NANO;
             at = wire.skip(head, Slice.end(point));
         }
         return found;

@@ -16,7 +16,7 @@ import java.util.Arrays;
 ///     long head = wire.head(at, end);
 ///     at = Wire.behind(head);
 ///     switch (Wire.tag(head)) {
-///         case 10 -> { name = wire.slice(at, end); at = Slice.end(name); }
+///         case MetricTag.NAME -> { name = wire.slice(at, end); at = Slice.end(name); }
 ///         …
 ///         default -> at = wire.skip(head, end);
 ///     }
