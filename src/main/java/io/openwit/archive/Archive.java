@@ -7,10 +7,10 @@ import io.openwit.disk.Disk;
 import io.openwit.handoff.UniqueRows;
 import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
@@ -100,7 +100,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private final ArchiveGaps gaps;
     private final UniqueRows uniqueRows = new UniqueRows();
 
-    private final Bell pause = new Bell();
+    private final Wakeup pause = new Wakeup();
     /// Batches that are written but not yet forced.
     private final List<Arrived> uncommittedBatches = new ArrayList<>();
 

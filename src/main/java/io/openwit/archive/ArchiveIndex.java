@@ -10,9 +10,9 @@ import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.ArchiveTables.Change;
 import io.openwit.metastore.ArchiveTables.Total;
 import io.openwit.metastore.MetastoreConfigException;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class ArchiveIndex implements Stepper {
     private final ArchiveTables tables;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Bell pause = new Bell();
+    private final Wakeup pause = new Wakeup();
 
     /// What has been written to Postgres for each day.
     private final TreeMap<LocalDate, Told> told = new TreeMap<>();

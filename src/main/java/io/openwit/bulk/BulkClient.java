@@ -8,7 +8,6 @@ import io.openwit.bulk.AppendResponse.Hello;
 import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchConsumer;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
@@ -19,6 +18,7 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.UncheckedIOException;
@@ -65,7 +65,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     private final NodeHealth health;
     private final HangWatch hangs;
     private final Duration helloTimeout;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable ClientStream stream;
     private volatile @Nullable Hello hello;
@@ -265,7 +265,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     public void awaitWork(long maxNanos) {
         long nanos = connected() || closed ? maxNanos : Math.min(maxNanos, retryNanos - clocks.monotonicNanos());
         if (nanos > 0) {
-            bell.await(nanos);
+            wakeup.await(nanos);
         }
     }
 
@@ -278,7 +278,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         }
         channel.shutdownNow();
         telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
-        bell.ring();
+        wakeup.wake();
     }
 
     /// The stream. If there is none, it is opened now.

@@ -6,7 +6,6 @@ import io.openwit.control.Routing.Fitness;
 import io.openwit.gateway.Route;
 import io.openwit.gateway.Routes;
 import io.openwit.model.BatchConsumer;
-import io.openwit.model.Bell;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
 import io.openwit.model.FingerprintKey;
@@ -16,6 +15,7 @@ import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.util.HashSet;
@@ -42,7 +42,7 @@ public final class ClusterRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private final Map<NodeId, Link> links = new TreeMap<>();
     private volatile @Nullable Routes routes;
     private volatile @Nullable FingerprintKey key;
@@ -114,7 +114,7 @@ public final class ClusterRoutes implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(LOOK_NANOS);
+        wakeup.await(LOOK_NANOS);
     }
 
     /// Connects to new nodes, and to those with another address than before.

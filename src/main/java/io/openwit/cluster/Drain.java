@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.control.ControlStore;
 import io.openwit.control.Routing;
 import io.openwit.disk.FileDisk;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ public final class Drain implements Stepper {
     private final Clocks clocks;
     private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
     private final List<BooleanSupplier> conditions = new CopyOnWriteArrayList<>();
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private volatile DesiredState desired;
     private volatile Optional<ControlStore> store = Optional.empty();
     private volatile Supplier<ClusterView> view = () -> new ClusterView(List.of());
@@ -107,7 +107,7 @@ public final class Drain implements Stepper {
                     + "` with --url of a control node or an ingest node");
         }
         change(desired, new DesiredState(drains, drains || store.isPresent()));
-        bell.ring();
+        wakeup.wake();
     }
 
     public boolean drains() {
@@ -185,6 +185,6 @@ public final class Drain implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(INTERVAL.toNanos());
+        wakeup.await(INTERVAL.toNanos());
     }
 }

@@ -1,9 +1,9 @@
 package io.openwit.cluster;
 
 import io.openwit.ingest.Fencing;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -22,7 +22,7 @@ public final class SuccessorWatch implements Stepper {
     private final LongSupplier askedNanos;
     private final Consumer<String> onReplaced;
     private final Clocks clocks;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private long steppedNanos;
     private long resumedNanos;
     private boolean isHeld;
@@ -76,6 +76,6 @@ public final class SuccessorWatch implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 }

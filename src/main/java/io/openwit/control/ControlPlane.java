@@ -1,12 +1,12 @@
 package io.openwit.control;
 
 import io.openwit.control.ControlStore.Lease;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -45,7 +45,7 @@ public final class ControlPlane implements Stepper {
     private final Duration lookInterval;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private Set<NodeId> draining = Set.of();
     private Set<NodeId> overloaded = Set.of();
     private long lookedNanos;
@@ -108,12 +108,12 @@ public final class ControlPlane implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.min(INTERVAL.toNanos(), lease.toNanos() / 5));
+        wakeup.await(Math.min(INTERVAL.toNanos(), lease.toNanos() / 5));
     }
 
     /// Makes the next step begin at once.
     public void wake() {
-        bell.ring();
+        wakeup.wake();
     }
 
     /// The highest term that any member has announced. Postgres may have been restored from an older copy, and gateways

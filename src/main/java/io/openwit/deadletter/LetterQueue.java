@@ -1,8 +1,8 @@
 package io.openwit.deadletter;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class LetterQueue implements Stepper {
     private final Telemetry telemetry;
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private volatile boolean full;
     private long nextLookNanos;
 
@@ -63,7 +63,7 @@ public final class LetterQueue implements Stepper {
         queuedBytes.addAndGet(bytes);
         CompletableFuture<Boolean> kept = new CompletableFuture<>();
         queue.add(new Waiting(letter, awaited, bytes, kept));
-        bell.ring();
+        wakeup.wake();
         return awaited ? kept : CompletableFuture.completedFuture(true);
     }
 
@@ -142,6 +142,6 @@ public final class LetterQueue implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 }

@@ -1,8 +1,8 @@
 package io.openwit.disk;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
@@ -26,7 +26,7 @@ public final class PacedScrub implements Stepper {
     private final Check check;
     private final Clocks clocks;
     private final LongConsumer checkedBytes;
-    private final Bell pause = new Bell();
+    private final Wakeup pause = new Wakeup();
     private long nextNanos;
 
     /// Goes through files piece by piece, and raises its own alarms.

@@ -9,7 +9,6 @@ import io.openwit.gateway.limits.Permits;
 import io.openwit.gateway.limits.TranscodingMemory;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Outcome;
@@ -19,6 +18,7 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.model.Wakeup;
 import io.openwit.otlp.RejectedRows;
 import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.answer.NothingUnderstood;
@@ -79,11 +79,11 @@ final class Worker implements Stepper {
 
     private final FairQueue<PendingRequest> waiting = new FairQueue<>();
     private final AtomicLong waitingBytes = new AtomicLong();
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private volatile boolean hurry;
 
     private final ReadResult result = new ReadResult();
-    private final FittingReader reader;
+    private final SizeLimitedReader reader;
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();
     private final NothingUnderstood nothingUnderstood = new NothingUnderstood();
@@ -117,7 +117,7 @@ final class Worker implements Stepper {
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
         arrived = new MpscAtomicArrayQueue<>(Math.clamp(config.maxBufferRequests(), 2, Gateway.MAX_QUEUE));
-        reader = new FittingReader(config.reader(), key, clocks, clockSuspect, result);
+        reader = new SizeLimitedReader(config.reader(), key, clocks, clockSuspect, result);
         rejectedRows = new RejectedRows(config.reader());
         open = new OpenBatches(config, buffers, delivery, origins, clocks, telemetry);
         transcodingMemory = new TranscodingMemory(permits, buffers);
@@ -134,7 +134,7 @@ final class Worker implements Stepper {
         // Counted after the request is queued, so that the worker can already read it. Then the sum is too small for a
         // moment.
         waitingBytes.addAndGet(bytes);
-        bell.ring();
+        wakeup.wake();
         return true;
     }
 
@@ -146,7 +146,7 @@ final class Worker implements Stepper {
     /// Makes batches close as soon as no request is waiting.
     void hurry() {
         hurry = true;
-        bell.ring();
+        wakeup.wake();
     }
 
     @Override
@@ -183,7 +183,7 @@ final class Worker implements Stepper {
     public void awaitWork(long maxNanos) {
         long nanos = open.nanosUntilDue(maxNanos);
         if (nanos > 0) {
-            bell.await(nanos);
+            wakeup.await(nanos);
         }
     }
 
@@ -272,12 +272,12 @@ final class Worker implements Stepper {
     private void applyRules(ExportRequest request) {
         TenantId tenant = request.caller().tenant();
         RowRules ofTenant = rules.of(tenant, request.signal());
-        RowRules its = request.encoding().isLines() ? ofTenant.forLines() : ofTenant;
-        lines.rules(its);
+        RowRules applied = request.encoding().isLines() ? ofTenant.forLines() : ofTenant;
+        lines.rules(applied);
         boolean isRedacted = request.encoding().isRedacted();
-        reader.rules(its, schemas.counters(tenant, request.signal()), isRedacted);
+        reader.rules(applied, schemas.counters(tenant, request.signal()), isRedacted);
         reader.recordTime(request.recordMillis());
-        rejectedRows.rules(its, isRedacted);
+        rejectedRows.rules(applied, isRedacted);
     }
 
     /// Explains a request that has no row with a time, if nothing of it was understood.

@@ -4,11 +4,11 @@ import io.openwit.deadletter.BatchLetters;
 import io.openwit.handoff.Outbox.Prepared;
 import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
@@ -69,7 +69,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private final String endpoint;
     private final BatchReader reader;
 
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private final DeliveryWindow window;
     private final Lanes lanes;
     private final RandomGenerator random;
@@ -217,10 +217,10 @@ public final class Handoff implements Stepper, AutoCloseable {
             wait = Math.min(wait, Math.max(0, nextCommitNanos - now));
         }
         if (now - readRetryAtNanos < 0) {
-            bell.await(Math.min(wait, readRetryAtNanos - now));
+            wakeup.await(Math.min(wait, readRetryAtNanos - now));
         } else if (outbox.prepared() != null || !reader.caughtUp()) {
             // There are more batches than may be sent now. The endpoint will have news, or a pause will end.
-            bell.await(Math.min(wait, LOOK_NANOS));
+            wakeup.await(Math.min(wait, LOOK_NANOS));
         } else {
             for (Lane lane : lanes) {
                 wait = Math.min(wait, lane.nanosUntilDue(now));
@@ -246,7 +246,7 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     /// Called by gRPC's threads.
     private void news() {
-        bell.ring();
+        wakeup.wake();
         follower.wake();
     }
 

@@ -6,12 +6,12 @@ import io.openwit.flight.BatchMetadata;
 import io.openwit.flight.PutMessage;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Origin;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.model.Wakeup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
@@ -41,7 +41,7 @@ public final class Redelivery implements AutoCloseable {
     private final FlightConnection connection;
     private final Metadata headers;
     private final ConcurrentLinkedQueue<PutStream.Event<Sent>> events = new ConcurrentLinkedQueue<>();
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     /// The open streams, one a signal.
     private final Map<Signal, PutStream<Sent>> streams = new EnumMap<>(Signal.class);
@@ -151,7 +151,7 @@ public final class Redelivery implements AutoCloseable {
     private PutStream<Sent> readyStream(Signal signal) throws IOException, InterruptedException {
         while (true) {
             PutStream<Sent> stream =
-                    streams.computeIfAbsent(signal, _ -> connection.open(headers, signal, events, bell::ring));
+                    streams.computeIfAbsent(signal, _ -> connection.open(headers, signal, events, wakeup::wake));
             await(() -> stream.ready() || streams.get(signal) != stream);
             if (streams.get(signal) == stream) {
                 return stream;
@@ -173,7 +173,7 @@ public final class Redelivery implements AutoCloseable {
                 throw new IOException(endpoint + " has been silent for " + silent / 1_000_000 + " ms, with "
                         + inFlight() + " batches unanswered");
             }
-            bell.await(LOOK_NANOS);
+            wakeup.await(LOOK_NANOS);
             hear();
         }
     }

@@ -3,9 +3,9 @@ package io.openwit.handoff;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ public final class TimedRedrive implements Stepper {
     private final Semaphore sending;
     private final long giveUpAfterNanos;
     private final Clocks clocks;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     /// When each letter is sent next, by the wall clock.
     private final Map<BatchId, Long> dueNanos = new HashMap<>();
@@ -84,7 +84,7 @@ public final class TimedRedrive implements Stepper {
         if (delivery != null) {
             delivery.abort();
         }
-        bell.ring();
+        wakeup.wake();
     }
 
     @Override
@@ -172,6 +172,6 @@ public final class TimedRedrive implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 }

@@ -1,7 +1,7 @@
 package io.openwit.ingest;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 
 /// Throttles batches that have waited too long for the thread `wal-writer`. It looks once a second, on a thread of its
 /// own, because it is needed when a disk blocks the writer.
@@ -9,7 +9,7 @@ final class QueueWatch implements Stepper {
     private static final long LOOK_NANOS = 1_000_000_000L;
 
     private final WriteQueue queue;
-    private final Bell never = new Bell();
+    private final Wakeup never = new Wakeup();
 
     QueueWatch(WriteQueue queue) {
         this.queue = queue;

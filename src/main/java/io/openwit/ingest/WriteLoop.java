@@ -1,10 +1,10 @@
 package io.openwit.ingest;
 
 import io.openwit.model.BatchHeader;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.SpanAttribute;
@@ -36,7 +36,7 @@ final class WriteLoop implements Stepper {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Runnable onPoison;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private final Group group;
     private long lastWriteNanos;
     private volatile boolean poisoned;
@@ -64,7 +64,7 @@ final class WriteLoop implements Stepper {
 
     /// Tells the writer that a batch waits in the queue. Thread-safe.
     void wake() {
-        bell.ring();
+        wakeup.wake();
     }
 
     boolean poisoned() {
@@ -94,7 +94,7 @@ final class WriteLoop implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(wal.sealed() ? maxNanos : Math.min(maxNanos, IDLE_SEAL_NANOS));
+        wakeup.await(wal.sealed() ? maxNanos : Math.min(maxNanos, IDLE_SEAL_NANOS));
     }
 
     private void write() throws IOException {

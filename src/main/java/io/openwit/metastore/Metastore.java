@@ -2,9 +2,9 @@ package io.openwit.metastore;
 
 import io.openwit.metastore.MetadataTables.Known;
 import io.openwit.model.Backoff;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
@@ -65,7 +65,7 @@ public final class Metastore implements Stepper {
     private final RandomGenerator random;
     private final Telemetry telemetry;
 
-    private final Bell pause = new Bell();
+    private final Wakeup pause = new Wakeup();
     private final List<BatchRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
     private final Map<String, Long> lastSampled = new HashMap<>();

@@ -9,9 +9,9 @@ import io.openwit.config.rules.GossipRules;
 import io.openwit.control.gossip.GossipConfig;
 import io.openwit.control.gossip.Membership;
 import io.openwit.control.gossip.SharedSecret;
-import io.openwit.model.Bell;
 import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.process.CommandException;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
@@ -154,7 +154,7 @@ final class GossipComponent {
     private final class Announcer implements Stepper {
         private static final long INTERVAL_NANOS = 1_000_000_000L;
 
-        private final Bell bell = new Bell();
+        private final Wakeup wakeup = new Wakeup();
 
         @Override
         public boolean step() {
@@ -164,7 +164,7 @@ final class GossipComponent {
 
         @Override
         public void awaitWork(long maxNanos) {
-            bell.await(INTERVAL_NANOS);
+            wakeup.await(INTERVAL_NANOS);
         }
     }
 }

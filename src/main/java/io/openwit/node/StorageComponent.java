@@ -7,8 +7,8 @@ import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
 import io.openwit.storage.StorageNode;
@@ -121,7 +121,7 @@ final class StorageComponent {
 
     /// Ends the process when the disk of the storage has failed, because only a new start can tell which data is safe.
     private final class Watch implements Stepper {
-        private final Bell bell = new Bell();
+        private final Wakeup wakeup = new Wakeup();
 
         @Override
         public boolean step() {
@@ -134,7 +134,7 @@ final class StorageComponent {
 
         @Override
         public void awaitWork(long maxNanos) {
-            bell.await(maxNanos);
+            wakeup.await(maxNanos);
         }
     }
 }

@@ -218,7 +218,7 @@ public final class AnyValues {
         fingerprint.reset();
         textEnd = at + HASH_BYTES + row.maxValueBytes() + 1;
         add(kind, value, 1, texts, owner);
-        row.growth.ofText(texts.size());
+        row.arrayLimits.ofText(texts.size());
         LittleEndian.putLong(texts.array(), at, fingerprint.stateHigh());
         LittleEndian.putLong(texts.array(), at + 8, fingerprint.stateLow());
         return Slice.of(at + HASH_BYTES, texts.size() - at - HASH_BYTES);
@@ -419,7 +419,7 @@ public final class AnyValues {
 
     private void push() throws LargeRequestException {
         if (entryCount * 2 == entries.length) {
-            entries = Arrays.copyOf(entries, 2 * row.growth.ofValues(entryCount));
+            entries = Arrays.copyOf(entries, 2 * row.arrayLimits.ofValues(entryCount));
         }
         entries[entryCount * 2] = key;
         entries[entryCount * 2 + 1] = content;

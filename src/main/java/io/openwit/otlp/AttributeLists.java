@@ -123,7 +123,7 @@ final class AttributeLists {
     /// Closes the open list and opens the next one.
     void end() throws LargeRequestException {
         if (lists == unused.length) {
-            grow(row.growth.ofLists(lists));
+            grow(row.arrayLimits.ofLists(lists));
         }
         entries.end(lists);
         longest = Math.max(longest, entries.count(lists++));
@@ -162,11 +162,11 @@ final class AttributeLists {
     /// The string value of a key in the first list; 0 if there is none. If the key repeats, the first one in canonical
     /// order counts.
     long findText(byte[] key) {
-        KeyList its = table.keysOf[0];
-        for (int place = 0; place < its.count(); place++) {
-            int i = its.at(place);
+        KeyList keyList = table.keysOf[0];
+        for (int place = 0; place < keyList.count(); place++) {
+            int i = keyList.at(place);
             int at = table.at(0, i);
-            if (table.letters[at] == 's' && its.has(i, key, 0, key.length - Bytes.SLACK)) {
+            if (table.letters[at] == 's' && keyList.has(i, key, 0, key.length - Bytes.SLACK)) {
                 return table.contents[at];
             }
         }
@@ -204,22 +204,22 @@ final class AttributeLists {
 
     /// Adds a list as received, in canonical order, to the open fingerprint.
     void addTo(int list, Fingerprint to) {
-        KeyList its = table.keysOf[list];
-        to.add(its.high(), its.low());
-        for (int place = 0; place < its.count(); place++) {
-            int at = table.at(list, its.at(place));
+        KeyList keyList = table.keysOf[list];
+        to.add(keyList.high(), keyList.low());
+        for (int place = 0; place < keyList.count(); place++) {
+            int at = table.at(list, keyList.at(place));
             row.values.add(table.letters[at], table.contents[at], table.texts);
         }
     }
 
     /// Whether a string value of this list is not valid UTF-8. Call it after the lists have been stored.
     boolean isMended(int list) {
-        KeyList its = table.keysOf[list];
-        for (int place = 0; place < its.count(); place++) {
-            int at = table.at(list, its.at(place));
+        KeyList keyList = table.keysOf[list];
+        for (int place = 0; place < keyList.count(); place++) {
+            int at = table.at(list, keyList.at(place));
             if (table.letters[at] == 's'
-                    && its.names().entry(place) != KeyList.LEFT_OUT
-                    && !KeyRule.isHashed(its.names().target(place))
+                    && keyList.names().entry(place) != KeyList.LEFT_OUT
+                    && !KeyRule.isHashed(keyList.names().target(place))
                     && row.isMendedValue(table.contents[at])) {
                 return true;
             }

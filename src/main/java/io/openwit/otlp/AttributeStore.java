@@ -97,10 +97,10 @@ final class AttributeStore {
             DictColumn types,
             long[] high,
             long[] low) {
-        KeyList its = group.keys;
+        KeyList keyList = group.keys;
         int first = group.membersAt;
         int count = group.size;
-        its.enter(map);
+        keyList.enter(map);
         for (int a = 0; a < count; a++) {
             int list = members[first + a];
             mapsFrom[a] = maps[list];
@@ -108,16 +108,16 @@ final class AttributeStore {
             lows[a] = low[list];
         }
         if (group.isDense) {
-            map.keys(its.numbers(), mapsFrom[0], count);
+            map.keys(keyList.numbers(), mapsFrom[0], count);
         } else {
-            map.keys(its.numbers(), mapsFrom, count);
+            map.keys(keyList.numbers(), mapsFrom, count);
         }
-        fingerprint.add(its.high(), its.low(), count, highs, lows);
-        for (int place = 0; place < its.count(); place++) {
+        fingerprint.add(keyList.high(), keyList.low(), count, highs, lows);
+        for (int place = 0; place < keyList.count(); place++) {
             storePlace(group, place, letters, contents, map);
         }
-        int size = its.numbers().length;
-        int typesNumber = its.typesNumber(letters, group.valuesAt, group.stride, types);
+        int size = keyList.numbers().length;
+        int typesNumber = keyList.typesNumber(letters, group.valuesAt, group.stride, types);
         for (int a = 0; a < count; a++) {
             int list = members[first + a];
             high[list] = highs[a];
@@ -126,7 +126,7 @@ final class AttributeStore {
             this.types[list] = typesNumber;
         }
         for (int a = 1; a < count && group.isMixed; a++) {
-            this.types[members[first + a]] = its.typesNumber(letters, group.valuesAt + a, group.stride, types);
+            this.types[members[first + a]] = keyList.typesNumber(letters, group.valuesAt + a, group.stride, types);
         }
     }
 
@@ -137,16 +137,16 @@ final class AttributeStore {
 
     /// Stores the values of all lists at one position of the canonical order, and adds them to the fingerprints.
     private void storePlace(AlikeLists group, int place, byte[] letters, long[] contents, MapColumn map) {
-        KeyList its = group.keys;
+        KeyList keyList = group.keys;
         int count = group.size;
-        int at = group.valuesAt(its.at(place));
-        int entry = its.names().entry(place);
+        int at = group.valuesAt(keyList.at(place));
+        int entry = keyList.names().entry(place);
         byte letter = letters[at];
-        byte target = its.names().target(place);
+        byte target = keyList.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
         Secrets secrets = row.rules.secrets();
         Verdict owner = secrets.reachesIntoValues() && mayHaveKeys(letters, contents, at, count)
-                ? secrets.inside(its.texts()[its.at(place)])
+                ? secrets.inside(keyList.texts()[keyList.at(place)])
                 : null;
         if (!isUsual
                 || owner != null
@@ -162,7 +162,7 @@ final class AttributeStore {
         }
         Dictionary known = map.texts();
         int before = known.size();
-        boolean expectsNew = its.expectsNew(place);
+        boolean expectsNew = keyList.expectsNew(place);
         if (letter == 's') {
             storeTexts(contents, at, count, expectsNew, known);
         } else {
@@ -177,12 +177,12 @@ final class AttributeStore {
             }
         }
         if (group.isDense) {
-            map.values(numbers, mapsFrom[0] + entry, its.numbers().length, count);
+            map.values(numbers, mapsFrom[0] + entry, keyList.numbers().length, count);
         } else {
             map.values(numbers, mapsFrom, entry, count);
         }
         if (!expectsNew) {
-            its.found(place, count, known.size() - before);
+            keyList.found(place, count, known.size() - before);
         }
     }
 

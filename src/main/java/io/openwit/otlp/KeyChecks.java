@@ -58,10 +58,10 @@ final class KeyChecks {
         allowed = new byte[count][][];
         RowSchema schema = rules.schema();
         for (int i = 0; i < count; i++) {
-            Declared its = schema == null ? null : schema.attributes().get(keys[i]);
-            declared[i] = its;
-            expected[i] = its == null ? 0 : KeyRule.letter(its);
-            allowed[i] = its == null ? new byte[0][] : texts(its);
+            Declared declaration = schema == null ? null : schema.attributes().get(keys[i]);
+            declared[i] = declaration;
+            expected[i] = declaration == null ? 0 : KeyRule.letter(declaration);
+            allowed[i] = declaration == null ? new byte[0][] : texts(declaration);
         }
         tally = new KeyTally(keys, seen);
         String missing = schema == null ? "" : missing(schema);
@@ -74,9 +74,9 @@ final class KeyChecks {
     }
 
     /// The allowed values as they are stored.
-    private static byte[][] texts(Declared its) {
-        return its.values().stream()
-                .map(value -> its.type() == Type.DOUBLE ? doubleText(value) : value)
+    private static byte[][] texts(Declared declaration) {
+        return declaration.values().stream()
+                .map(value -> declaration.type() == Type.DOUBLE ? doubleText(value) : value)
                 .map(value -> value.getBytes(UTF_8))
                 .map(text -> Arrays.copyOf(text, text.length + Bytes.SLACK))
                 .toArray(byte[][]::new);
@@ -155,9 +155,9 @@ final class KeyChecks {
 
     /// Whether all values of a type fit the `i`th key.
     boolean fits(int i, byte letter) {
-        Declared its = declared[i];
-        if (its != null) {
-            return letter == expected[i] && allowed[i].length == 0 || letter == 'n' && !its.required();
+        Declared declaration = declared[i];
+        if (declaration != null) {
+            return letter == expected[i] && allowed[i].length == 0 || letter == 'n' && !declaration.required();
         }
         return !rules.rejectsConflicts() || letter == 'n' || tally.firstType(i, letter) == letter;
     }
@@ -180,10 +180,11 @@ final class KeyChecks {
     /// Says what was expected of the `i`th key and what was found. The value itself does not appear, because it may be
     /// one that must not be stored.
     String message(int i, RejectReason reason, byte found) {
-        Declared its = declared[i];
+        Declared declaration = declared[i];
         String expectation =
                 switch (reason) {
-                    case ATTRIBUTE_VALUE -> "one of " + shown(String.join(", ", its == null ? List.of() : its.values()));
+                    case ATTRIBUTE_VALUE -> "one of "
+                            + shown(String.join(", ", declaration == null ? List.of() : declaration.values()));
                     case TYPE_CONFLICT -> TypeNames.of(tally.firstType(i, found)) + " as before";
                     default -> TypeNames.of(expected[i]);
                 };

@@ -40,7 +40,7 @@ final class ListEntries {
     /// Adds one KeyValue of the wire to the open list.
     void add(long entry) throws LargeRequestException {
         if (entries == sources.length) {
-            sources = Arrays.copyOf(sources, row.growth.ofValues(sources.length));
+            sources = Arrays.copyOf(sources, row.arrayLimits.ofValues(sources.length));
         }
         sources[entries++] = entry;
     }

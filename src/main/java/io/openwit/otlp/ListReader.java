@@ -81,10 +81,10 @@ final class ListReader {
             chain(keysOf[list], list);
         }
         for (int list = from; list < lists; list++) {
-            KeyList its = keysOf[list];
-            if (its.round == round && its != known.none()) {
-                its.round = 0;
-                readAlike(its, list);
+            KeyList keyList = keysOf[list];
+            if (keyList.round == round && keyList != known.none()) {
+                keyList.round = 0;
+                readAlike(keyList, list);
             }
         }
         for (int list = from; list < lists; list++) {
@@ -104,34 +104,34 @@ final class ListReader {
         return likely.count() == count && (count == 0 || likely.rules() == rules) ? likely : known.none();
     }
 
-    private void chain(KeyList its, int list) {
+    private void chain(KeyList keyList, int list) {
         nextAlike[list] = -1;
-        if (its.round == round) {
-            nextAlike[its.last] = list;
+        if (keyList.round == round) {
+            nextAlike[keyList.last] = list;
         }
-        its.round = round;
-        its.last = list;
+        keyList.round = round;
+        keyList.last = list;
     }
 
     /// Reads the lists that are linked from `first` on and probably have these keys. Lists that have other keys, or a
     /// value that is too long, are left to [#readList].
-    private void readAlike(KeyList its, int first) throws MalformedRequestException {
+    private void readAlike(KeyList keyList, int first) throws MalformedRequestException {
         int from = table.membersEnd;
         for (int list = first; list >= 0; list = nextAlike[list]) {
             entriesFrom[table.membersEnd - from] = entries.first(list);
             table.members[table.membersEnd++] = list;
         }
-        AlikeLists group = table.open(from, its.count());
-        group.keys = its;
+        AlikeLists group = table.open(from, keyList.count());
+        group.keys = keyList;
         boolean all = true;
-        for (int i = 0; i < its.count(); i++) {
+        for (int i = 0; i < keyList.count(); i++) {
             int at = group.valuesAt(i);
             entries.gather(entriesFrom, i, table.contents, at, group.size);
             all &= readPlace(group, i, at, at + group.size);
         }
-        for (int a = 0; a < group.size && its.names().hasTwins(); a++) {
+        for (int a = 0; a < group.size && keyList.names().hasTwins(); a++) {
             int list = table.members[from + a];
-            if (table.keysOf[list] == its && !its.names().fit(equality(list))) {
+            if (table.keysOf[list] == keyList && !keyList.names().fit(equality(list))) {
                 table.keysOf[list] = known.none();
                 all = false;
             }

@@ -13,7 +13,7 @@ import java.util.Arrays;
 /// The values of a repeated number field for the rows of a block, packed or not, before they are stored in a list
 /// column. Reused; not thread-safe.
 public final class Numbers {
-    private final Growth growth;
+    private final ArrayLimits arrayLimits;
 
     /// The numbers of all rows, one row after another.
     private long[] values = new long[1024];
@@ -28,8 +28,8 @@ public final class Numbers {
 
     private long present;
 
-    Numbers(Growth growth) {
-        this.growth = growth;
+    Numbers(ArrayLimits arrayLimits) {
+        this.arrayLimits = arrayLimits;
     }
 
     void clear() {
@@ -57,7 +57,7 @@ public final class Numbers {
 
     void add(long value) throws LargeRequestException {
         if (size == values.length) {
-            values = Arrays.copyOf(values, growth.ofValues(size));
+            values = Arrays.copyOf(values, arrayLimits.ofValues(size));
         }
         values[size++] = value;
     }

@@ -222,9 +222,9 @@ final class OpenRows {
 
     /// Finds the columns for the rows of the current resource.
     private void route() throws MalformedRequestException {
-        Columns its = target().columnsFor(envelope.resourceHash());
-        if (its != columns) {
-            moveTo(its);
+        Columns chosen = target().columnsFor(envelope.resourceHash());
+        if (chosen != columns) {
+            moveTo(chosen);
         }
         isRouted = true;
         scopeRead = false;

@@ -80,7 +80,7 @@ public final class OtlpReader {
 
     /// Whether a request has left this reader with so much memory that its owner should replace it.
     public boolean isLarge() {
-        return row.growth.isLarge();
+        return row.arrayLimits.isLarge();
     }
 
     /// Sets whether times are judged by their distance from the arrival. The default is true.

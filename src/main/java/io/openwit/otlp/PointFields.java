@@ -56,13 +56,13 @@ final class PointFields {
 
     private final long[] typeNames = new long[ROWS];
 
-    PointFields(Growth growth) {
-        bucketCounts = new Numbers(growth);
-        bounds = new Numbers(growth);
-        positive = new Numbers(growth);
-        negative = new Numbers(growth);
-        quantiles = new Numbers(growth);
-        quantileValues = new Numbers(growth);
+    PointFields(ArrayLimits arrayLimits) {
+        bucketCounts = new Numbers(arrayLimits);
+        bounds = new Numbers(arrayLimits);
+        positive = new Numbers(arrayLimits);
+        negative = new Numbers(arrayLimits);
+        quantiles = new Numbers(arrayLimits);
+        quantileValues = new Numbers(arrayLimits);
     }
 
     /// Number of bytes of all lists of numbers.
@@ -165,12 +165,12 @@ final class PointFields {
         long monotonics = 0;
         for (int i = 0; i < rows; i++) {
             long bit = 1L << i;
-            MetricKind its = kind[i];
-            typeNames[i] = its.name;
-            counted |= its == MetricKind.GAUGE || its == MetricKind.SUM ? 0 : bit;
-            exponential |= its == MetricKind.EXPONENTIAL ? bit : 0;
-            temporal |= its.isTemporal() ? bit : 0;
-            sums |= its == MetricKind.SUM ? bit : 0;
+            MetricKind pointKind = kind[i];
+            typeNames[i] = pointKind.name;
+            counted |= pointKind == MetricKind.GAUGE || pointKind == MetricKind.SUM ? 0 : bit;
+            exponential |= pointKind == MetricKind.EXPONENTIAL ? bit : 0;
+            temporal |= pointKind.isTemporal() ? bit : 0;
+            sums |= pointKind == MetricKind.SUM ? bit : 0;
             monotonics |= monotonic[i] ? bit : 0;
         }
         out.name.append(bytes, name, 0, rows);

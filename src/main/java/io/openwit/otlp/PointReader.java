@@ -78,8 +78,8 @@ final class PointReader implements RowReader {
         wire = row.wire;
         fingerprint = row.fingerprint;
         metadata = new AttributeLists(row, row.limits.scopeAttributes());
-        points = new PointFields(row.growth);
-        metadataEntries = new Positions(row.growth);
+        points = new PointFields(row.arrayLimits);
+        metadataEntries = new Positions(row.arrayLimits);
         attributes = new AttributeLists(row, row.limits.pointAttributes(), true);
         exemplars = new Exemplars(row);
         fields = new DataPointReader(row, points, attributes, exemplars);
@@ -121,7 +121,8 @@ final class PointReader implements RowReader {
                     unit = wire.slice(at, end);
                     at = Slice.end(unit);
                 }
-                case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM, MetricTag.SUMMARY -> {
+                case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM,
+                        MetricTag.SUMMARY -> {
                     if (tagOfData != 0) {
                         // A later kind replaces this part, but the part must be well formed all the same.
                         row.check.memberOf(METRIC, member(tagOfData), data);

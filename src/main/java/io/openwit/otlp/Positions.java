@@ -6,12 +6,12 @@ import java.util.Arrays;
 /// Slices of submessages that are found while the fields of a message are read, and are read afterwards. Reused; not
 /// thread-safe.
 final class Positions {
-    private final Growth growth;
+    private final ArrayLimits arrayLimits;
     private long[] slices = new long[32];
     private int count;
 
-    Positions(Growth growth) {
-        this.growth = growth;
+    Positions(ArrayLimits arrayLimits) {
+        this.arrayLimits = arrayLimits;
     }
 
     void clear() {
@@ -20,7 +20,7 @@ final class Positions {
 
     void add(long slice) throws LargeRequestException {
         if (count == slices.length) {
-            slices = Arrays.copyOf(slices, growth.ofValues(count));
+            slices = Arrays.copyOf(slices, arrayLimits.ofValues(count));
         }
         slices[count++] = slice;
     }

@@ -68,14 +68,14 @@ final class RowJudge {
         if (isPaused || group.size == 0) {
             return;
         }
-        KeyChecks its = checksOf(group.keys);
-        KeyTally tally = its.tally();
+        KeyChecks keyChecks = checksOf(group.keys);
+        KeyTally tally = keyChecks.tally();
         if (!group.isMixed || group.size == 1) {
             // A group that is not mixed has the types of the lists before it, so they need not be compared.
             if (group.isMixed || tally.typesVersion != group.keys.typesVersion()) {
                 if (!tally.hasLetters(letters, group.valuesAt, group.stride)) {
                     tally.letters(letters, group.valuesAt, group.stride);
-                    its.judgeTypes();
+                    keyChecks.judgeTypes();
                 }
                 tally.typesVersion = group.isMixed ? 0 : group.keys.typesVersion();
             }
@@ -83,16 +83,16 @@ final class RowJudge {
             if (!tally.isNoted) {
                 note(tally);
             }
-            if (its.allFit()) {
+            if (keyChecks.allFit()) {
                 return;
             }
         } else {
-            for (int i = 0; i < its.count(); i++) {
+            for (int i = 0; i < keyChecks.count(); i++) {
                 tally.add(i, letters, group.valuesAt(i), group.size);
             }
         }
         if (rules.canReject()) {
-            judge(its, group, members, letters, contents);
+            judge(keyChecks, group, members, letters, contents);
         }
     }
 
@@ -114,26 +114,26 @@ final class RowJudge {
         tally.isNoted = true;
     }
 
-    private void judge(KeyChecks its, AlikeLists group, int[] members, byte[] letters, long[] contents) {
-        RejectReason fault = its.fault();
+    private void judge(KeyChecks keyChecks, AlikeLists group, int[] members, byte[] letters, long[] contents) {
+        RejectReason fault = keyChecks.fault();
         if (fault != null) {
             for (int a = 0; a < group.size; a++) {
-                reject(members[group.membersAt + a], fault, its.faultText());
+                reject(members[group.membersAt + a], fault, keyChecks.faultText());
             }
             return;
         }
-        for (int i = 0; i < its.count(); i++) {
-            byte usual = its.fits(i, letters[group.valuesAt(i)]) ? letters[group.valuesAt(i)] : 0;
+        for (int i = 0; i < keyChecks.count(); i++) {
+            byte usual = keyChecks.fits(i, letters[group.valuesAt(i)]) ? letters[group.valuesAt(i)] : 0;
             // Texts with ints are common: many clients send all attributes as strings.
-            boolean takesIntTexts = its.expected(i) == 'i' && its.allowed(i).length == 0;
+            boolean takesIntTexts = keyChecks.expected(i) == 'i' && keyChecks.allowed(i).length == 0;
             for (int a = 0; a < group.size; a++) {
                 int at = group.valuesAt(i) + a;
                 boolean fits = letters[at] == usual
                         || takesIntTexts && letters[at] == 's' && Conversions.isInt(wire.bytes(), contents[at]);
                 if (!fits) {
-                    RejectReason reason = judge(its, i, letters[at], contents[at]);
+                    RejectReason reason = judge(keyChecks, i, letters[at], contents[at]);
                     if (reason != null) {
-                        reject(members[group.membersAt + a], reason, its.message(i, reason, letters[at]));
+                        reject(members[group.membersAt + a], reason, keyChecks.message(i, reason, letters[at]));
                     }
                 }
             }
@@ -141,9 +141,9 @@ final class RowJudge {
     }
 
     /// @return null if the value fits
-    private @Nullable RejectReason judge(KeyChecks its, int i, byte letter, long content) {
-        byte expected = its.expected(i);
-        if (its.fits(i, letter) || its.isHashed(i) && row.hashedValues.isKept(letter, content)) {
+    private @Nullable RejectReason judge(KeyChecks keyChecks, int i, byte letter, long content) {
+        byte expected = keyChecks.expected(i);
+        if (keyChecks.fits(i, letter) || keyChecks.isHashed(i) && row.hashedValues.isKept(letter, content)) {
             return null;
         }
         if (expected == 0) {
@@ -155,7 +155,7 @@ final class RowJudge {
         if (!Conversions.isPossible(letter, content, expected, wire.bytes())) {
             return RejectReason.ATTRIBUTE_TYPE;
         }
-        byte[][] allowed = its.allowed(i);
+        byte[][] allowed = keyChecks.allowed(i);
         return allowed.length == 0 || isAllowed(allowed, letter, content, expected)
                 ? null
                 : RejectReason.ATTRIBUTE_VALUE;

@@ -47,7 +47,7 @@ final class RowState {
     static final long YEAR_ONE = -6_795_364_578_871_345_152L;
 
     long arrivalNanos;
-    final Growth growth = new Growth();
+    final ArrayLimits arrayLimits = new ArrayLimits();
     private boolean timesJudged = true;
 
     /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.

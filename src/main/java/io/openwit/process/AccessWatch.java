@@ -1,8 +1,8 @@
 package io.openwit.process;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 
 /// Lets a door check the clients of its open streams once a second, because tokens expire and are removed.
 public final class AccessWatch implements Stepper {
@@ -10,7 +10,7 @@ public final class AccessWatch implements Stepper {
 
     private final Clocks clocks;
     private final Runnable check;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private long checkedNanos;
 
     /// @param check ends the streams whose client has lost its access
@@ -32,6 +32,6 @@ public final class AccessWatch implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 }

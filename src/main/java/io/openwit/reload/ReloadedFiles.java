@@ -1,8 +1,8 @@
 package io.openwit.reload;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class ReloadedFiles<T> implements Stepper {
     private final Loader<T> loader;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private volatile T current;
 
     /// Stamps of the files when they were last read; null after a failure, so that the next check reads them again.
@@ -145,7 +145,7 @@ public final class ReloadedFiles<T> implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.min(maxNanos, CHECK_NANOS));
+        wakeup.await(Math.min(maxNanos, CHECK_NANOS));
     }
 
     private String names() {

@@ -2,9 +2,9 @@ package io.openwit.tls;
 
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
 import io.openwit.telemetry.Alarm;
@@ -37,7 +37,7 @@ public final class Certificates implements Stepper {
 
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private final Map<List<Path>, Shown> shown = new HashMap<>();
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
@@ -211,6 +211,6 @@ public final class Certificates implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.min(maxNanos, ReloadedFiles.CHECK_NANOS));
+        wakeup.await(Math.min(maxNanos, ReloadedFiles.CHECK_NANOS));
     }
 }

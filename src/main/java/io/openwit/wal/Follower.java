@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.model.Bell;
+import io.openwit.model.Wakeup;
 import java.io.IOException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ public final class Follower {
     private final boolean needsRows;
     private final PositionFile file;
     private final FrameCursor cursor;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
     private volatile long durable;
     private volatile long advanced;
 
@@ -89,14 +89,14 @@ public final class Follower {
     /// Waits until there may be another batch, for at most `maxNanos`.
     public void awaitMore(long maxNanos) {
         if (segments.durable() <= cursor.position()) {
-            bell.await(maxNanos);
+            wakeup.await(maxNanos);
         }
     }
 
     /// Ends the current or the next [#awaitMore]. Other threads call it when they have work for this follower's thread.
     /// Thread-safe.
     public void wake() {
-        bell.ring();
+        wakeup.wake();
     }
 
     // --- the position

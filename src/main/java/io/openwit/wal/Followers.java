@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.disk.Disk;
 import io.openwit.disk.UnreadableSectorException;
-import io.openwit.model.Bell;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public final class Followers implements Iterable<Follower> {
     private final Segments segments;
     private final Room room;
     private final WalClock clock;
-    private final Bell keeperBell;
+    private final Wakeup keeperWakeup;
     private final Disk disk;
     private final Path directory;
     private final Telemetry telemetry;
@@ -48,12 +48,12 @@ public final class Followers implements Iterable<Follower> {
     /// @param end first position of the oldest segment that is left
     public record Missed(WalPosition first, WalPosition end) {}
 
-    /// @param keeperBell rung when a follower has stored a new position
-    Followers(Segments segments, Room room, WalClock clock, Bell keeperBell, Telemetry telemetry) {
+    /// @param keeperWakeup signalled when a follower has stored a new position
+    Followers(Segments segments, Room room, WalClock clock, Wakeup keeperWakeup, Telemetry telemetry) {
         this.segments = segments;
         this.room = room;
         this.clock = clock;
-        this.keeperBell = keeperBell;
+        this.keeperWakeup = keeperWakeup;
         this.telemetry = telemetry;
         disk = segments.disk();
         directory = segments.config().directory();
@@ -120,7 +120,7 @@ public final class Followers implements Iterable<Follower> {
 
     /// Tells the keeper that a follower has stored a new position. Thread-safe.
     void moved() {
-        keeperBell.ring();
+        keeperWakeup.wake();
     }
 
     /// As [Follower#heldUpTo]. Thread-safe.

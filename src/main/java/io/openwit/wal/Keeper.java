@@ -1,9 +1,9 @@
 package io.openwit.wal;
 
 import io.openwit.disk.Disk;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -29,7 +29,7 @@ final class Keeper implements Stepper {
     private final WalClock walClock;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Bell bell;
+    private final Wakeup wakeup;
     private long nextCheckNanos;
     private long lastPassed = -1;
 
@@ -39,7 +39,7 @@ final class Keeper implements Stepper {
     /// After a failure the keeper does no jobs before this time.
     private long pausedUntilNanos;
 
-    /// @param bell ends a wait for work; rung by the writer and the followers
+    /// @param wakeup ends a wait for work; signalled by the writer and the followers
     Keeper(
             Segments segments,
             Spares spares,
@@ -48,7 +48,7 @@ final class Keeper implements Stepper {
             WalClock walClock,
             Clocks clocks,
             Telemetry telemetry,
-            Bell bell) {
+            Wakeup wakeup) {
         config = segments.config();
         disk = segments.disk();
         this.segments = segments;
@@ -58,7 +58,7 @@ final class Keeper implements Stepper {
         this.walClock = walClock;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        this.bell = bell;
+        this.wakeup = wakeup;
         nextCheckNanos = clocks.monotonicNanos();
         pausedUntilNanos = nextCheckNanos;
     }
@@ -93,7 +93,7 @@ final class Keeper implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.min(maxNanos, SECOND_NANOS));
+        wakeup.await(Math.min(maxNanos, SECOND_NANOS));
     }
 
     // --- once a second

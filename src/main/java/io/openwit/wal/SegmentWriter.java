@@ -3,7 +3,7 @@ package io.openwit.wal;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskError;
 import io.openwit.disk.DiskFile;
-import io.openwit.model.Bell;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +31,7 @@ final class SegmentWriter {
     private final Segments segments;
     private final Spares spares;
     private final Room room;
-    private final Bell keeperBell;
+    private final Wakeup keeperWakeup;
     private final RandomGenerator random;
     private final Telemetry telemetry;
     private final Start start;
@@ -63,13 +63,13 @@ final class SegmentWriter {
     /// @param previousCrc header crc of that group
     record Start(int incarnation, long epoch, long number, long first, long previousEnd, int previousCrc) {}
 
-    /// @param keeperBell rung when a segment was closed
+    /// @param keeperWakeup signalled when a segment was closed
     /// @param random draws the nonce of each segment
     SegmentWriter(
             Segments segments,
             Spares spares,
             Room room,
-            Bell keeperBell,
+            Wakeup keeperWakeup,
             RandomGenerator random,
             Telemetry telemetry,
             Start start) {
@@ -78,7 +78,7 @@ final class SegmentWriter {
         this.segments = segments;
         this.spares = spares;
         this.room = room;
-        this.keeperBell = keeperBell;
+        this.keeperWakeup = keeperWakeup;
         this.random = random;
         this.telemetry = telemetry;
         this.start = start;
@@ -160,7 +160,7 @@ final class SegmentWriter {
         if (last != null) {
             LOG.log(Level.FINE, "segment closed: file={0} end={1}", new Object[] {last.path(), last.end()});
         }
-        keeperBell.ring();
+        keeperWakeup.wake();
     }
 
     /// Makes the spare the open segment: writes and forces its first block, renames it, and forces the new name.

@@ -5,10 +5,10 @@ import io.openwit.disk.DiskError;
 import io.openwit.disk.FreeSpace;
 import io.openwit.disk.UnreadableSectorException;
 import io.openwit.model.BatchHeader;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Telemetry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -115,15 +115,15 @@ public final class Wal implements AutoCloseable {
         WalClock clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp());
         int incarnation = random.nextInt();
         long epoch = 1 + Math.max(found.lastEpoch(), epochFloor.getAsLong());
-        Bell keeperBell = new Bell();
-        Followers followers = new Followers(segments, room, clock, keeperBell, telemetry);
+        Wakeup keeperWakeup = new Wakeup();
+        Followers followers = new Followers(segments, room, clock, keeperWakeup, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end(), followers.farthest(found.end())));
         SegmentWriter.Start start =
                 new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(), found.lastCrc());
-        SegmentWriter writer = new SegmentWriter(segments, spares, room, keeperBell, random, telemetry, start);
+        SegmentWriter writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
         writer.begin(clock.next(), found.doubtful());
-        Keeper keeper = new Keeper(segments, spares, room, followers, clock, clocks, telemetry, keeperBell);
+        Keeper keeper = new Keeper(segments, spares, room, followers, clock, clocks, telemetry, keeperWakeup);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",

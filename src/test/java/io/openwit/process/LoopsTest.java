@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -27,7 +27,7 @@ class LoopsTest {
     private static class Counting implements Stepper {
         final AtomicInteger steps = new AtomicInteger();
         final AtomicReference<String> thread = new AtomicReference<>("");
-        final Bell bell = new Bell();
+        final Wakeup wakeup = new Wakeup();
         volatile boolean failing;
 
         @Override
@@ -42,7 +42,7 @@ class LoopsTest {
 
         @Override
         public void awaitWork(long maxNanos) {
-            bell.await(maxNanos);
+            wakeup.await(maxNanos);
         }
     }
 
@@ -55,7 +55,7 @@ class LoopsTest {
         assertThat(stepper.thread).hasValue("handoff");
         assertThat(loops.stop("handoff", SECOND)).isTrue();
         int steps = stepper.steps.get();
-        stepper.bell.ring();
+        stepper.wakeup.wake();
         assertThat(stepper.steps).hasValue(steps);
     }
 
@@ -70,7 +70,7 @@ class LoopsTest {
 
             @Override
             public void awaitWork(long maxNanos) {
-                stepper.bell.await(TimeUnit.MINUTES.toNanos(1));
+                stepper.wakeup.await(TimeUnit.MINUTES.toNanos(1));
             }
         });
         await().until(() -> stepper.steps.get() > 0);

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
@@ -42,7 +42,7 @@ public final class AuditFile implements Stepper {
     private final Path old;
     private final Telemetry telemetry;
     private final long maxBytes;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     /// Lines that could not be written yet.
     private final List<String> unwritten = new ArrayList<>();
@@ -124,6 +124,6 @@ public final class AuditFile implements Stepper {
     /// Waits for the next interval, so that a flood of events needs few writes.
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.min(maxNanos, INTERVAL_NANOS));
+        wakeup.await(Math.min(maxNanos, INTERVAL_NANOS));
     }
 }

@@ -150,7 +150,7 @@ public record StorageConfig(
                 tls);
     }
 
-    public StorageConfig withTls(Optional<ServerTls> its) {
+    public StorageConfig withTls(Optional<ServerTls> serverTls) {
         return new StorageConfig(
                 dir,
                 bindHost,
@@ -168,6 +168,6 @@ public record StorageConfig(
                 maxQueryRows,
                 maxQueries,
                 retentionDays,
-                its);
+                serverTls);
     }
 }

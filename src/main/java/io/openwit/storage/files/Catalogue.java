@@ -1,9 +1,9 @@
 package io.openwit.storage.files;
 
 import io.openwit.fairness.FairShares;
-import io.openwit.model.Bell;
 import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
+import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Metrics;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class Catalogue {
 
     private final Metrics metrics;
     private final Clocks clocks;
-    private final Bell closedBell = new Bell();
+    private final Wakeup closedWakeup = new Wakeup();
     private final AtomicLong numbers = new AtomicLong(1);
     private final FileCount count;
 
@@ -156,7 +156,7 @@ public final class Catalogue {
     public synchronized void close(long number) {
         pending.computeIfPresent(number, (key, open) -> withOpenBatches(open, true));
         openBatches.clear();
-        closedBell.ring();
+        closedWakeup.wake();
     }
 
     private LandedFile withOpenBatches(LandedFile open, boolean closed) {
@@ -165,7 +165,7 @@ public final class Catalogue {
 
     /// Waits until a landing file is closed, for at most `maxNanos`. Called only by the converter's thread.
     public void awaitClosed(long maxNanos) {
-        closedBell.await(maxNanos);
+        closedWakeup.await(maxNanos);
     }
 
     /// The oldest closed landing file. Files are converted in this order because a batch can be in two of them after a

@@ -34,10 +34,10 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
     public static Gap of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
         SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
         for (LandedBatch batch : lost) {
-            BatchRanges its = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
+            BatchRanges ranges = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
                     .orElseThrow();
             // A copy from another node has another id, but the same origin.
-            its.add(batch.names().getLast());
+            ranges.add(batch.names().getLast());
         }
         return new Gap(alarm, finding, batches, isAnywhere);
     }
@@ -49,7 +49,8 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(alarm.label(), finding.replaceAll("\\p{Cntrl}+", " ")));
-        batches.forEach((partition, its) -> lines.add(partition + " " + its.map(BatchRanges::encoded).orElse(UNKNOWN)));
+        batches.forEach((partition, ranges) ->
+                lines.add(partition + " " + ranges.map(BatchRanges::encoded).orElse(UNKNOWN)));
         if (isAnywhere) {
             lines.add(UNKNOWN);
         }

@@ -82,9 +82,9 @@ final class LandingScan {
         // The first entry repeats the nonce, under a checksum of its own.
         for (boolean isFirstVersion : new boolean[] {true, false}) {
             int at = isFirstVersion ? FIRST_HEAD_BYTES : LandingFile.FILE_HEAD_BYTES;
-            long its = read(at, Long.BYTES).getLong(0);
-            boolean isDamaged = !isFirstVersion || magic != FIRST_MAGIC || its != nonce;
-            Header found = new Header(isFirstVersion, its, OptionalLong.empty(), isDamaged);
+            long repeated = read(at, Long.BYTES).getLong(0);
+            boolean isDamaged = !isFirstVersion || magic != FIRST_MAGIC || repeated != nonce;
+            Header found = new Header(isFirstVersion, repeated, OptionalLong.empty(), isDamaged);
             if (headAt(at, found).isPresent()) {
                 return found;
             }
@@ -132,7 +132,7 @@ final class LandingScan {
         if (nextNonce(nonce, at + 8) < size) {
             return false;
         }
-        long payload = head.map(its -> (long) its.getInt(8) + its.getInt(12)).orElse(0L);
+        long payload = head.map(bytes -> (long) bytes.getInt(8) + bytes.getInt(12)).orElse(0L);
         long end = at + LandingFile.ENTRY_HEAD_BYTES + payload;
         int zeros = head.isPresent() ? (int) Math.min(payload, 512) : LandingFile.ENTRY_HEAD_BYTES;
         return end > size || read(end - zeros, zeros).equals(ByteBuffer.allocate(zeros));

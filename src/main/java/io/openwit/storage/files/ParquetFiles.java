@@ -127,7 +127,7 @@ public final class ParquetFiles {
             BatchRanges own = near.isEmpty() ? new BatchRanges() : batches(file).orElseGet(BatchRanges::new);
             List<ParquetFile> sharing = new ArrayList<>();
             for (ParquetFile other : near) {
-                batches(other).filter(own::meets).ifPresent(its -> sharing.add(other));
+                batches(other).filter(own::meets).ifPresent(ranges -> sharing.add(other));
             }
             if (sharing.isEmpty()) {
                 continue;
@@ -194,7 +194,7 @@ public final class ParquetFiles {
     boolean has(List<ParquetFile> files, BatchId name) throws IOException {
         List<Range> wanted = List.of(Range.of(name));
         for (ParquetFile file : files) {
-            if (file.mayHave(wanted) && batches(file).filter(its -> its.contains(name)).isPresent()) {
+            if (file.mayHave(wanted) && batches(file).filter(ranges -> ranges.contains(name)).isPresent()) {
                 return true;
             }
         }
@@ -217,7 +217,7 @@ public final class ParquetFiles {
         Optional<BatchRanges> batches = cache.batches(file);
         if (batches.isEmpty()) {
             batches = describe(file.partition(), file.path()).map(Described::batches);
-            batches.ifPresent(its -> cache.putBatches(file, its));
+            batches.ifPresent(ranges -> cache.putBatches(file, ranges));
         }
         return batches;
     }

@@ -18,8 +18,8 @@ public final class RiskyWork implements Closeable {
         this.telemetry = telemetry;
     }
 
-    public static String conversion(LandedFile segment, DayPartition partition) {
-        return "the conversion of " + partition + " in " + Layout.nameOf(segment.file());
+    public static String conversion(LandedFile landing, DayPartition partition) {
+        return "the conversion of " + partition + " in " + Layout.nameOf(landing.file());
     }
 
     /// Raises the alarm unless the work may run.

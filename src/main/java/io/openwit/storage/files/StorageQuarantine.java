@@ -93,7 +93,7 @@ public final class StorageQuarantine {
 
     /// Whether a batch that is here may belong to one of these partitions.
     public boolean mayHaveRowsOf(Predicate<DayPartition> partitions) {
-        return batches.values().stream().anyMatch(its -> its.isEmpty() || partitions.test(its.get()));
+        return batches.values().stream().anyMatch(kept -> kept.isEmpty() || partitions.test(kept.get()));
     }
 
     /// Finds out which batches are here. The alarm stands as long as there are any.

@@ -87,9 +87,9 @@ public final class Converter implements Stepper {
         if (next.isEmpty() || isPostponed(next.get())) {
             return false;
         }
-        LandedFile segment = next.get();
+        LandedFile landing = next.get();
         try {
-            convert(segment);
+            convert(landing);
             store.telemetry.alarms().clear(Alarm.STORAGE_PARQUET_FAILED);
             return true;
         } catch (IOException e) {
@@ -99,7 +99,7 @@ public final class Converter implements Stepper {
             notBefore = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
             store.telemetry
                     .alarms()
-                    .raise(Alarm.STORAGE_PARQUET_FAILED, segment.file() + ": " + e.getClass().getSimpleName() + ": "
+                    .raise(Alarm.STORAGE_PARQUET_FAILED, landing.file() + ": " + e.getClass().getSimpleName() + ": "
                             + OneLine.of(String.valueOf(e.getMessage()))
                             + "; retrying every " + RETRY_AFTER.toSeconds() + " s");
             return false;
@@ -111,60 +111,61 @@ public final class Converter implements Stepper {
         store.catalogue.awaitClosed(maxNanos);
     }
 
-    private boolean isPostponed(LandedFile segment) {
-        return LandedBatch.byPartition(segment.batches()).keySet().stream()
-                .anyMatch(its -> store.riskyWork.advice(RiskyWork.conversion(segment, its)) == Advice.POSTPONE);
+    private boolean isPostponed(LandedFile landing) {
+        return LandedBatch.byPartition(landing.batches()).keySet().stream()
+                .anyMatch(partition ->
+                        store.riskyWork.advice(RiskyWork.conversion(landing, partition)) == Advice.POSTPONE);
     }
 
     private void convert(LandedFile found) throws IOException {
-        LandedFile segment;
+        LandedFile landing;
         List<ParquetFile> files = List.of();
         if (disk.exists(found.file())) {
             try (DiskFile in = disk.openForReading(found.file())) {
                 LandedRows landed = encoder.rowsOf(found.file(), in);
                 damaged.putAll(landed.damaged(found.batches()));
-                segment = withoutDamaged(found);
-                files = write(segment, landed);
+                landing = withoutDamaged(found);
+                files = write(landing, landed);
             }
         } else {
             found.batches().forEach(batch -> damaged.put(batch, found.file() + " has disappeared"));
-            segment = withoutDamaged(found);
+            landing = withoutDamaged(found);
         }
         deleteUnusedTargets(files);
         files.forEach(file -> store.layout.expected().addLoosely(file.path()));
-        store.catalogue.converted(segment.number(), files);
+        store.catalogue.converted(landing.number(), files);
         targets.clear();
         damaged.clear();
         files.forEach(store.parquet::remember);
-        store.known.removeLanded(segment.number(), segment.batches());
-        onConverted.accept(segment);
+        store.known.removeLanded(landing.number(), landing.batches());
+        onConverted.accept(landing);
         long bytes = files.stream().mapToLong(ParquetFile::bytes).sum();
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet").inc(bytes);
-        delete(segment);
+        delete(landing);
         LOG.log(Level.FINE, "landing file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
-            segment.file().getFileName(), segment.rows(), files.size(), bytes
+            landing.file().getFileName(), landing.rows(), files.size(), bytes
         });
     }
 
     /// Opens a gap for the damaged batches, and makes them unknown, so that they can be restored.
-    private LandedFile withoutDamaged(LandedFile segment) throws IOException {
-        Set<LandedBatch> fresh = segment.batches().stream().filter(damaged::containsKey).collect(toSet());
+    private LandedFile withoutDamaged(LandedFile landing) throws IOException {
+        Set<LandedBatch> fresh = landing.batches().stream().filter(damaged::containsKey).collect(toSet());
         if (fresh.isEmpty()) {
-            return segment;
+            return landing;
         }
         fresh.forEach(batch -> LOG.warning("landed batch is damaged: " + damaged.get(batch)));
-        store.known.removeLanded(segment.number(), fresh);
+        store.known.removeLanded(landing.number(), fresh);
         String finding = damaged.values().iterator().next()
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more (see the log)");
         store.gaps.open(
-                Layout.nameOf(segment.file()) + ".batches",
+                Layout.nameOf(landing.file()) + ".batches",
                 Gap.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
-        return store.catalogue.lose(segment, fresh);
+        return store.catalogue.lose(landing, fresh);
     }
 
     /// Writes a Parquet file for each partition. All are on disk when this returns.
-    private List<ParquetFile> write(LandedFile segment, LandedRows landed) throws IOException {
-        Map<DayPartition, List<LandedBatch>> groups = LandedBatch.byPartition(segment.batches());
+    private List<ParquetFile> write(LandedFile landing, LandedRows landed) throws IOException {
+        Map<DayPartition, List<LandedBatch>> groups = LandedBatch.byPartition(landing.batches());
         BatchFilter.Additions bits = store.filter.additions();
         for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
             BatchRanges names = new BatchRanges();
@@ -175,7 +176,7 @@ public final class Converter implements Stepper {
         List<ParquetFile> files = new ArrayList<>();
         try (Drafts drafts = new Drafts(disk, store.layout.temporary(), groups.size())) {
             for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
-                String work = RiskyWork.conversion(segment, group.getKey());
+                String work = RiskyWork.conversion(landing, group.getKey());
                 boolean isGivenUp = store.riskyWork.advice(work) == Advice.GIVE_UP;
                 store.riskyWork
                         .run(work, () -> isGivenUp
@@ -231,17 +232,17 @@ public final class Converter implements Stepper {
     }
 
     /// If this fails, the next start finds the file's batches in Parquet, and deletes it then.
-    private void delete(LandedFile segment) {
+    private void delete(LandedFile landing) {
         try {
-            store.layout.expected().remove(List.of(segment.file()));
-            if (segment.damaged() && disk.exists(segment.file())) {
-                store.quarantine.keep(segment.file(), Layout.nameOf(segment.file()));
+            store.layout.expected().remove(List.of(landing.file()));
+            if (landing.damaged() && disk.exists(landing.file())) {
+                store.quarantine.keep(landing.file(), Layout.nameOf(landing.file()));
             } else {
-                disk.delete(segment.file());
+                disk.delete(landing.file());
                 disk.syncDirectory(store.layout.landing());
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "{0} stays until the next start: {1}", new Object[] {segment.file(), e});
+            LOG.log(Level.WARNING, "{0} stays until the next start: {1}", new Object[] {landing.file(), e});
         }
     }
 }

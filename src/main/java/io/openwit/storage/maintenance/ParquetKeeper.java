@@ -1,8 +1,8 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.disk.Disk;
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.OneLine;
@@ -38,7 +38,7 @@ public final class ParquetKeeper implements Stepper {
     private final Compaction compaction;
     private final MergeQueue merges = new MergeQueue();
     private final long startNanos;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     /// Visits each partition once after a start: counts and marks its files, and finds those that are not merged.
     private @Nullable Tour survey;
@@ -88,7 +88,7 @@ public final class ParquetKeeper implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 
     private boolean deleteUnread() throws IOException {

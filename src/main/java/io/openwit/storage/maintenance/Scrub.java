@@ -1,8 +1,8 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.disk.Attempts.Advice;
-import io.openwit.model.Bell;
 import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.CheckedText;
@@ -42,7 +42,7 @@ public final class Scrub implements Stepper {
     private final Store store;
     private final Path progress;
     private final FilterRebuild rebuild;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     /// Null between two passes.
     private @Nullable Tour tour;
@@ -96,7 +96,7 @@ public final class Scrub implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(maxNanos);
+        wakeup.await(maxNanos);
     }
 
     /// @return the number of bytes that the step counts as
@@ -125,7 +125,7 @@ public final class Scrub implements Stepper {
         Optional<DayPartition> from = store.quarantine.readOrKeep(
                 progress, KIND, lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
         Tour next = Tour.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
-        while (from.isPresent() && next.current().filter(its -> its.compareTo(from.get()) < 0).isPresent()) {
+        while (from.isPresent() && next.current().filter(partition -> partition.compareTo(from.get()) < 0).isPresent()) {
             next.advance();
         }
         runs.addAll(store.filter.runs());

@@ -29,13 +29,13 @@ final class Tour {
         this.isNewestFirst = isNewestFirst;
         for (TenantId tenant : layout.tenants()) {
             for (Signal signal : Signal.values()) {
-                List<LocalDate> its = layout.partitions(tenant, signal).stream()
+                List<LocalDate> tenantDays = layout.partitions(tenant, signal).stream()
                         .map(DayPartition::day)
                         .filter(wanted)
                         .toList();
-                if (!its.isEmpty()) {
-                    series.add(new Series(tenant, signal, its.getFirst(), its.getLast()));
-                    days.addAll(its);
+                if (!tenantDays.isEmpty()) {
+                    series.add(new Series(tenant, signal, tenantDays.getFirst(), tenantDays.getLast()));
+                    days.addAll(tenantDays);
                 }
             }
         }

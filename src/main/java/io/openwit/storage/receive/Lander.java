@@ -4,11 +4,11 @@ import io.openwit.fairness.FairLine;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.flight.SenderEpoch;
 import io.openwit.model.BatchId;
-import io.openwit.model.Bell;
 import io.openwit.model.NodeId;
 import io.openwit.model.Origin;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.model.Wakeup;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.KnownBatches;
@@ -65,7 +65,7 @@ public final class Lander implements Stepper, AutoCloseable {
     private final LostBatches lost;
     private final Landings landings;
     private final Telemetry telemetry;
-    private final Bell bell = new Bell();
+    private final Wakeup wakeup = new Wakeup();
 
     private final ReentrantLock lock = new ReentrantLock();
     private final FairLine line = new FairLine(lock);
@@ -173,7 +173,7 @@ public final class Lander implements Stepper, AutoCloseable {
         } finally {
             lock.unlock();
         }
-        bell.ring();
+        wakeup.wake();
     }
 
     /// Learns the epoch of a node that has started. Batches of its earlier starts that are offered later are refused.
@@ -184,7 +184,7 @@ public final class Lander implements Stepper, AutoCloseable {
         try {
             if (told.size() < MAX_TOLD) {
                 told.add(new Told(sender, answer));
-                bell.ring();
+                wakeup.wake();
                 return;
             }
         } finally {
@@ -212,7 +212,7 @@ public final class Lander implements Stepper, AutoCloseable {
 
     @Override
     public void awaitWork(long maxNanos) {
-        bell.await(Math.clamp(landings.nanosUntilClose(), 0, maxNanos));
+        wakeup.await(Math.clamp(landings.nanosUntilClose(), 0, maxNanos));
     }
 
     private void learn() {

@@ -124,24 +124,24 @@ public final class LandedCopies implements AutoCloseable {
     /// @param in the open landing file
     /// @param maxWaitNanos limits the wait for other queries
     /// @throws QueryFailedException a batch is damaged, or the wait was too long
-    List<Copy> hold(LandedFile segment, DiskFile in, Signal signal, Visible visible, long maxWaitNanos)
+    List<Copy> hold(LandedFile landing, DiskFile in, Signal signal, Visible visible, long maxWaitNanos)
             throws IOException, QueryFailedException {
-        List<LandedBatch> batches = segment.batches().stream()
+        List<LandedBatch> batches = landing.batches().stream()
                 .filter(batch -> batch.signal() == signal && visible.sees(batch.tenant()))
                 .toList();
         if (batches.isEmpty()) {
             return List.of();
         }
-        Key key = new Key(segment.number(), signal, visible);
+        Key key = new Key(landing.number(), signal, visible);
         awaitTurn(maxWaitNanos);
         List<Copy> held = holdExisting(key);
         try {
-            if (!areWhole(held) || segment.damaged()) {
+            if (!areWhole(held) || landing.damaged()) {
                 drop(held);
             }
             if (held.isEmpty() || held.getLast().end < batches.size()) {
-                add(segment, encoder.rowsOf(segment.file(), in), batches, held);
-                publish(key, segment, held);
+                add(landing, encoder.rowsOf(landing.file(), in), batches, held);
+                publish(key, landing, held);
             }
             List<Copy> forCaller = List.copyOf(held);
             held.clear();
@@ -184,7 +184,7 @@ public final class LandedCopies implements AutoCloseable {
     }
 
     /// Adds a copy of the batches that `held` does not cover, in place of its last copies if they are small.
-    private void add(LandedFile segment, LandedRows landed, List<LandedBatch> batches, List<Copy> held)
+    private void add(LandedFile landing, LandedRows landed, List<LandedBatch> batches, List<Copy> held)
             throws IOException, QueryFailedException {
         int first = held.isEmpty() ? 0 : held.getLast().end;
         long rows = batches.subList(first, batches.size()).stream().mapToLong(LandedBatch::rows).sum();
@@ -196,9 +196,9 @@ public final class LandedCopies implements AutoCloseable {
             rows += held.get(kept).rows;
         }
         List<LandedBatch> fresh = batches.subList(first, batches.size());
-        failIfDamaged(segment, landed, fresh);
+        failIfDamaged(landing, landed, fresh);
         Path file = temporary.resolve("landed-" + number++ + ParquetFile.SUFFIX);
-        Optional<Encoded> written = writeCarefully(segment, landed, fresh, file);
+        Optional<Encoded> written = writeCarefully(landing, landed, fresh, file);
         Optional<ParquetFooter> footer = written.map(Encoded::footer);
         FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());
         Set<DayPartition> leftOut = fresh.stream()
@@ -210,14 +210,14 @@ public final class LandedCopies implements AutoCloseable {
     }
 
     /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.
-    private void failIfDamaged(LandedFile segment, LandedRows landed, List<LandedBatch> batches)
+    private void failIfDamaged(LandedFile landing, LandedRows landed, List<LandedBatch> batches)
             throws IOException, QueryFailedException {
         Optional<String> finding = landed.damaged(batches).values().stream().findFirst();
         if (finding.isPresent()) {
-            catalogue.requestClose(segment.number());
+            catalogue.requestClose(landing.number());
             synchronized (this) {
-                if (catalogue.isPending(segment.number())) {
-                    telemetry.alarms().raise(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString(), finding.get()
+                if (catalogue.isPending(landing.number())) {
+                    telemetry.alarms().raise(Alarm.STORAGE_BATCH_DAMAGED, landing.file().toString(), finding.get()
                             + "; when the file is converted, send the rows again with `openwit archive restore`");
                 }
             }
@@ -227,10 +227,10 @@ public final class LandedCopies implements AutoCloseable {
 
     /// Rows whose conversion has ended two processes may end this one too, so their copy counts as its last attempt.
     private Optional<Encoded> writeCarefully(
-            LandedFile segment, LandedRows landed, List<LandedBatch> batches, Path file)
+            LandedFile landing, LandedRows landed, List<LandedBatch> batches, Path file)
             throws IOException, QueryFailedException {
         for (DayPartition partition : LandedBatch.byPartition(batches).keySet()) {
-            String work = RiskyWork.conversion(segment, partition);
+            String work = RiskyWork.conversion(landing, partition);
             switch (riskyWork.advice(work)) {
                 case RUN -> {}
                 case POSTPONE -> {
@@ -271,8 +271,8 @@ public final class LandedCopies implements AutoCloseable {
 
     /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not
     /// shared.
-    private synchronized void publish(Key key, LandedFile segment, List<Copy> held) {
-        if (catalogue.isPending(segment.number()) && !segment.damaged()) {
+    private synchronized void publish(Key key, LandedFile landing, List<Copy> held) {
+        if (catalogue.isPending(landing.number()) && !landing.damaged()) {
             held.forEach(copy -> copy.users++);
             List<Copy> old = copies.put(key, List.copyOf(held));
             release(old == null ? List.of() : old);
@@ -294,9 +294,9 @@ public final class LandedCopies implements AutoCloseable {
     }
 
     /// Deletes the copies of a landing file that has left the catalogue, as soon as no query reads them.
-    public synchronized void converted(LandedFile segment) {
-        retire(key -> key.landing == segment.number());
-        telemetry.alarms().clear(Alarm.STORAGE_BATCH_DAMAGED, segment.file().toString());
+    public synchronized void converted(LandedFile landing) {
+        retire(key -> key.landing == landing.number());
+        telemetry.alarms().clear(Alarm.STORAGE_BATCH_DAMAGED, landing.file().toString());
     }
 
     /// Deletes all copies, as soon as no query reads them.

@@ -47,9 +47,9 @@ public record NeededTimes(Map<String, Period> periods) {
     NeededTimes or(NeededTimes other) {
         Map<String, Period> both = new HashMap<>();
         periods.forEach((column, mine) -> {
-            Period its = other.periods.get(column);
-            if (its != null) {
-                both.put(column, new Period(Math.min(mine.from, its.from), Math.max(mine.to, its.to)));
+            Period otherPeriod = other.periods.get(column);
+            if (otherPeriod != null) {
+                both.put(column, new Period(Math.min(mine.from, otherPeriod.from), Math.max(mine.to, otherPeriod.to)));
             }
         });
         return new NeededTimes(both);

@@ -18,7 +18,7 @@ record OpenLandings(Catalogue.View view, List<Open> files) implements Closeable 
     /// Each new attempt is needed only if a conversion ends between two system calls.
     private static final int MAX_ATTEMPTS = 16;
 
-    record Open(LandedFile segment, DiskFile in) {}
+    record Open(LandedFile landing, DiskFile in) {}
 
     /// @param scope files without a batch of these partitions are left out
     static OpenLandings of(Store store, Predicate<DayPartition> scope) throws IOException {
@@ -26,9 +26,9 @@ record OpenLandings(Catalogue.View view, List<Open> files) implements Closeable 
             Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(scope);
             OpenLandings opened = new OpenLandings(moment.view(), new ArrayList<>());
             try {
-                for (LandedFile segment : moment.pending()) {
-                    if (segment.batches().stream().anyMatch(batch -> scope.test(batch.partition()))) {
-                        opened.files.add(open(store, segment));
+                for (LandedFile landing : moment.pending()) {
+                    if (landing.batches().stream().anyMatch(batch -> scope.test(batch.partition()))) {
+                        opened.files.add(open(store, landing));
                     }
                 }
                 return opened;
@@ -42,13 +42,13 @@ record OpenLandings(Catalogue.View view, List<Open> files) implements Closeable 
         }
     }
 
-    private static Open open(Store store, LandedFile segment) throws IOException {
+    private static Open open(Store store, LandedFile landing) throws IOException {
         try {
-            return new Open(segment, store.layout.disk().openForReading(segment.file()));
+            return new Open(landing, store.layout.disk().openForReading(landing.file()));
         } catch (NoSuchFileException e) {
             // If the file has not been converted, it has disappeared. The converter opens the gap when it gets the
             // file.
-            store.catalogue.requestClose(segment.number());
+            store.catalogue.requestClose(landing.number());
             throw e;
         }
     }

@@ -107,7 +107,7 @@ public final class Snapshot implements AutoCloseable {
             for (OpenLandings.Open each : landings.files()) {
                 for (Signal signal : needed.keySet()) {
                     landed.computeIfAbsent(signal, absent -> new ArrayList<>())
-                            .addAll(copies.hold(each.segment(), each.in(), signal, visible, nanosLeft()));
+                            .addAll(copies.hold(each.landing(), each.in(), signal, visible, nanosLeft()));
                 }
             }
         }
@@ -125,10 +125,10 @@ public final class Snapshot implements AutoCloseable {
     private void list(Catalogue.View taken) throws IOException, QueryFailedException {
         Collection<TenantId> tenants = visible instanceof Visible.Only only ? only.tenants() : store.layout.tenants();
         for (TenantId tenant : tenants) {
-            for (Map.Entry<Signal, NeededTimes> its : needed.entrySet()) {
-                for (DayPartition partition : store.layout.partitions(tenant, its.getKey())) {
+            for (Map.Entry<Signal, NeededTimes> ofSignal : needed.entrySet()) {
+                for (DayPartition partition : store.layout.partitions(tenant, ofSignal.getKey())) {
                     if (needs(partition)) {
-                        add(store.parquet.list(partition, taken), its.getValue());
+                        add(store.parquet.list(partition, taken), ofSignal.getValue());
                     }
                 }
             }

@@ -4,17 +4,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Wakes one waiting thread. A ring is never lost; several rings before a wait count as one.
+/// Wakes one waiting thread. A wake-up is never lost; several wake-ups before a wait count as one.
 ///
-/// Any thread may call [#ring]. It costs only one volatile read if the bell has already been rung. Only one thread may
+/// Any thread may call [#wake]. It costs only one volatile read if a wake-up is already pending. Only one thread may
 /// call [#await].
-public final class Bell {
-    private final AtomicBoolean rung = new AtomicBoolean();
+public final class Wakeup {
+    private final AtomicBoolean pending = new AtomicBoolean();
     private volatile @Nullable Thread waiter;
 
     /// Ends the current or the next [#await].
-    public void ring() {
-        if (!rung.getAndSet(true)) {
+    public void wake() {
+        if (!pending.getAndSet(true)) {
             Thread thread = waiter;
             if (thread != null) {
                 LockSupport.unpark(thread);
@@ -22,13 +22,13 @@ public final class Bell {
         }
     }
 
-    /// Waits for a ring, at most `maxNanos`. An interrupt also ends the wait; the thread stays interrupted.
+    /// Waits for a wake-up, at most `maxNanos`. An interrupt also ends the wait; the thread stays interrupted.
     public void await(long maxNanos) {
         waiter = Thread.currentThread();
-        if (!rung.get()) {
+        if (!pending.get()) {
             LockSupport.parkNanos(this, maxNanos);
         }
         waiter = null;
-        rung.set(false);
+        pending.set(false);
     }
 }

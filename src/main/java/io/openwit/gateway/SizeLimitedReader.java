@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 
 /// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large in
 /// columns is read again with narrower limits. Owned by one worker.
-final class FittingReader {
+final class SizeLimitedReader {
     /// Smallest limit to which rows are cut. A row that still does not fit in a message is refused.
     private static final int MIN_ROW_BYTES = 64 << 10;
 
@@ -37,7 +37,7 @@ final class FittingReader {
     private long recordNanos;
 
     /// @param result receives the counts of each request
-    FittingReader(
+    SizeLimitedReader(
             ReaderLimits limits, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect, ReadResult result) {
         this.limits = limits;
         this.key = key;

@@ -7,20 +7,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class BellTest {
+class WakeupTest {
     @Test
     @Timeout(20)
-    void aRingBeforeTheWaitEndsIt() {
-        Bell bell = new Bell();
-        bell.ring();
+    void aWakeupBeforeTheWaitEndsIt() {
+        Wakeup wakeup = new Wakeup();
+        wakeup.wake();
 
-        bell.await(TimeUnit.HOURS.toNanos(1));
+        wakeup.await(TimeUnit.HOURS.toNanos(1));
     }
 
     @Test
     @Timeout(20)
-    void noRingIsLostBetweenTwoThreads() throws InterruptedException {
-        Bell bell = new Bell();
+    void noWakeupIsLostBetweenTwoThreads() throws InterruptedException {
+        Wakeup wakeup = new Wakeup();
         AtomicInteger offered = new AtomicInteger();
         int rounds = 20_000;
         Thread waiter = Thread.ofPlatform().start(() -> {
@@ -28,7 +28,7 @@ class BellTest {
             while (seen < rounds) {
                 int now = offered.get();
                 if (now == seen) {
-                    bell.await(TimeUnit.HOURS.toNanos(1));
+                    wakeup.await(TimeUnit.HOURS.toNanos(1));
                 }
                 seen = now;
             }
@@ -36,7 +36,7 @@ class BellTest {
 
         for (int i = 0; i < rounds; i++) {
             offered.incrementAndGet();
-            bell.ring();
+            wakeup.wake();
         }
         waiter.join();
 

@@ -6,7 +6,7 @@ import io.openwit.otlp.wire.LargeRequestException;
 ///
 /// A block is stored before it is large, so only an extreme row reaches a limit: for example one with very many
 /// two-byte attributes, events or bucket counts, which take a hundred times their size in memory.
-final class Growth {
+final class ArrayLimits {
     /// Most numbers, attributes or entries of one kind in a block.
     private static final int MAX_VALUES = 1 << 19;
 
