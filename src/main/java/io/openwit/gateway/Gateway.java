@@ -74,7 +74,7 @@ public final class Gateway implements AutoCloseable {
     private final long incarnation;
 
     private final AtomicLong requests = new AtomicLong();
-    private final UntoldRequests untold;
+    private final UnacknowledgedRequests unacknowledged;
     private final FailedRequests failed;
     private final Permits permits;
     private final BufferPool pool;
@@ -112,7 +112,7 @@ public final class Gateway implements AutoCloseable {
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
         incarnation = random.nextLong();
-        untold = new UntoldRequests(clocks, metrics);
+        unacknowledged = new UnacknowledgedRequests(clocks, metrics);
         failed = new FailedRequests(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
         authenticator = new Authenticator(tokens, config.tokenHeader());
@@ -264,7 +264,8 @@ public final class Gateway implements AutoCloseable {
         boolean isRecord = request.record() != null;
         long content = isRecord ? 0 : FailedRequests.contentOf(request.body());
         boolean again = !isRecord && failed.hasFailed(content);
-        PendingRequest pending = new PendingRequest(again ? request.alone() : request, ownName, untold, again);
+        RequestIdentity identity = new RequestIdentity(ownName, unacknowledged);
+        PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again);
         if (quota != null) {
             pending.onDecoded(rows -> quota.decoded(request.body().length(), expectedRows, rows));
         }

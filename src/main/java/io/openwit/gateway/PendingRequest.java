@@ -13,15 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A request in progress. It is answered when it has been read and each batch with its rows has an outcome.
 ///
-/// Synchronised on itself: a worker reads the request, delivery threads report outcomes, and the door may report at any
-/// time that the client is gone.
+/// Synchronised on itself: a worker reads the request, and delivery threads report outcomes.
 final class PendingRequest implements PendingAnswer {
     private static final Outcome NOT_KEPT =
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");
 
     private final ExportRequest request;
-    private final RequestName ownName;
-    private final UntoldRequests untold;
+    private final RequestIdentity identity;
     private final boolean keepsBody;
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
 
@@ -32,30 +30,13 @@ final class PendingRequest implements PendingAnswer {
     /// request again.
     private @Nullable Supplier<CompletableFuture<Boolean>> rejects;
 
-    /// Fingerprint of the request's content; null if the rows need no name to identify them.
-    private @Nullable RequestName content;
-
-    private RequestName rowsName = RequestName.NONE;
-
-    /// Whether an ingest node has, or may have, stored rows under [#rowsName].
-    private boolean mayBeTaken;
-
-    /// Whether the rows have times. Then equal requests happened at the same moment.
-    private boolean isOfOneMoment;
-
     /// Set before the request is queued.
     private LongConsumer onDecoded = _ -> {};
 
-    private boolean undelivered;
-    private boolean remembered;
-
-    /// @param ownName a unique name for the request; the names of its pieces, fewer than 2^20, are unique too
-    /// @param untold remembers the request if its client does not learn the outcome
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
-    PendingRequest(ExportRequest request, RequestName ownName, UntoldRequests untold, boolean keepsBody) {
+    PendingRequest(ExportRequest request, RequestIdentity identity, boolean keepsBody) {
         this.request = request;
-        this.ownName = ownName;
-        this.untold = untold;
+        this.identity = identity;
         this.keepsBody = keepsBody;
     }
 
@@ -67,41 +48,13 @@ final class PendingRequest implements PendingAnswer {
         return keepsBody;
     }
 
-    /// Returns a name for rows that cannot be distinguished from the rows of an equal request. If an equal request is
-    /// remembered because its client did not learn the outcome, its name is reused. Otherwise the name is new.
-    ///
-    /// @param ofAllRows fingerprint of the request's content
-    /// @param haveTimes whether any row has a time
-    synchronized RequestName nameRows(RequestName ofAllRows, boolean haveTimes) {
-        RequestName before = untold.take(ofAllRows);
-        content = ofAllRows;
-        rowsName = before == null ? ownName : before;
-        mayBeTaken = before != null;
-        isOfOneMoment = haveTimes;
-        rememberUndelivered();
-        return rowsName;
+    RequestIdentity identity() {
+        return identity;
     }
 
     @Override
-    public synchronized void undelivered() {
-        undelivered = true;
-        rememberUndelivered();
-    }
-
-    /// Remembers a request whose answer was not delivered, if its rows have times. Without times, an equal request may
-    /// come much later and be another event. A refused request is remembered in any case, because its client will send
-    /// it again.
-    private void rememberUndelivered() {
-        if (undelivered && isOfOneMoment) {
-            remember();
-        }
-    }
-
-    private void remember() {
-        if (content != null && !remembered) {
-            remembered = true;
-            untold.add(content, rowsName);
-        }
+    public void undelivered() {
+        identity.answerLost();
     }
 
     /// Sets what is told the number of rows when the request has been decoded.
@@ -132,7 +85,7 @@ final class PendingRequest implements PendingAnswer {
         Supplier<CompletableFuture<Boolean>> keep;
         synchronized (this) {
             worst = worst == null ? outcome : worse(worst, outcome);
-            mayBeTaken |= mayBeTaken(outcome);
+            identity.partEnded(outcome);
             awaited--;
             if (awaited > 0) {
                 return;
@@ -147,28 +100,14 @@ final class PendingRequest implements PendingAnswer {
         }
     }
 
-    /// Answers the request. If the client will retry and some rows may be stored already, the request is remembered.
     private void complete(Outcome result) {
-        synchronized (this) {
-            if (mayBeTaken && (result instanceof Throttled || result instanceof Unavailable)) {
-                remember();
-            }
-        }
+        identity.answered(result);
         answer.complete(result);
     }
 
     @Override
     public CompletableFuture<Outcome> outcome() {
         return answer;
-    }
-
-    private static boolean mayBeTaken(Outcome outcome) {
-        return switch (outcome) {
-            case Accepted accepted -> accepted.rows() + accepted.duplicates() > 0;
-            case Unavailable unavailable -> true;
-            case Throttled throttled -> false;
-            case Rejected rejected -> false;
-        };
     }
 
     private static Outcome worse(Outcome one, Outcome other) {

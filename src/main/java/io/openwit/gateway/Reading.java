@@ -1,10 +1,8 @@
 package io.openwit.gateway;
 
 import io.openwit.columnar.Columns;
-import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.RowOrdinals;
 import io.openwit.gateway.OpenBatch.Key;
-import io.openwit.model.FingerprintKey;
 import io.openwit.otlp.PartTarget;
 import io.openwit.otlp.answer.RequestTimes;
 import io.openwit.telemetry.Metrics;
@@ -16,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. Owned
 /// by one worker.
 final class Reading implements PartTarget {
-    /// Need not be secret, because the fingerprints of the parts are keyed.
-    private static final FingerprintKey CONTENT_KEY = new FingerprintKey(0, 1);
-
     private final PendingRequest pending;
     private final Routes routes;
     private final OpenBatches open;
@@ -148,7 +143,8 @@ final class Reading implements PartTarget {
         ordinals.open(filled.stream().mapToInt(OpenPart::rows).sum());
         filled.forEach(part -> part.batch.columns().closePart(ordinals));
         ordinals.close();
-        RequestName name = name(filled, times);
+        List<Columns> columns = filled.stream().map(part -> part.batch.columns()).toList();
+        RequestName name = pending.identity().name(pending.request(), columns, times);
         boolean isRecord = pending.request().record() != null;
         for (OpenPart part : filled) {
             int rows = part.rows();
@@ -164,39 +160,6 @@ final class Reading implements PartTarget {
                     .labelValues(metrics.tenant(key.tenant()), key.signal().label(), key.source())
                     .inc(rows);
         }
-    }
-
-    /// Returns the name that identifies the request's parts, in addition to their content, when they are sent again.
-    /// Losing an event is worse than storing a duplicate. So content alone is enough only if it identifies the rows, or
-    /// if exact times make equal requests the same request.
-    private RequestName name(List<OpenPart> filled, RequestTimes.Precision times) {
-        RequestName own = pending.request().name();
-        if (own != null) {
-            return own;
-        }
-        if (filled.stream().allMatch(part -> part.batch.columns().partMatchesAlone())) {
-            return RequestName.NONE;
-        }
-        return switch (times) {
-            case NONE -> pending.nameRows(content(filled), false);
-            case COARSE -> pending.nameRows(content(filled), true);
-            // A request with a single part needs no name, because the part's fingerprint covers all rows.
-            case EXACT -> filled.size() == 1 ? RequestName.NONE : content(filled);
-        };
-    }
-
-    /// The fingerprint of all rows.
-    private static RequestName content(List<OpenPart> filled) {
-        Columns first = filled.getFirst().batch.columns();
-        if (filled.size() == 1) {
-            return new RequestName(first.partContentHigh(), first.partContentLow());
-        }
-        Fingerprint content = new Fingerprint(CONTENT_KEY);
-        for (OpenPart part : filled) {
-            Columns columns = part.batch.columns();
-            content.add(columns.partContentHigh(), columns.partContentLow());
-        }
-        return new RequestName(content.high(), content.low());
     }
 
     /// Removes the rows of a request that is malformed.

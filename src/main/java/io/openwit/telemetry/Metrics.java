@@ -191,7 +191,7 @@ public final class Metrics {
             "openwit_dedup_window_effective_seconds", "seconds",
             "Age of the oldest fingerprint in the dedup window",
             WINDOW);
-    public final Gauge untoldRequests = gauge(
+    public final Gauge unacknowledgedRequests = gauge(
             "openwit_untold_requests", "requests",
             "Requests that the gateway remembers because their rows may be stored although the client got no success");
     public final Counter archiveGapBytes = counter(

@@ -75,7 +75,8 @@ class OutcomeTest {
                             Encoding.PROTOBUF,
                             body(),
                             null,
-                            "grpc"), RequestName.NONE, new UntoldRequests(at.clocks, at.telemetry.metrics()), false);
+                            "grpc"), new RequestIdentity(
+                            RequestName.NONE, new UnacknowledgedRequests(at.clocks, at.telemetry.metrics())), false);
                     request.addPart();
                     request.addPart();
                     request.done(new Accepted(0, 0, 0, ""));

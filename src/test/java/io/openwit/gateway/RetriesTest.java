@@ -111,14 +111,14 @@ class RetriesTest {
 
     @Test
     void eachOfSeveralEqualRequestsHasARetryOfItsOwn() {
-        UntoldRequests untold = new UntoldRequests(at.clocks, at.telemetry.metrics());
+        UnacknowledgedRequests unacknowledged = new UnacknowledgedRequests(at.clocks, at.telemetry.metrics());
         RequestName content = new RequestName(1, 1);
-        untold.add(content, new RequestName(2, 1));
-        untold.add(content, new RequestName(2, 2));
+        unacknowledged.add(content, new RequestName(2, 1));
+        unacknowledged.add(content, new RequestName(2, 2));
 
-        assertThat(untold.take(content)).isEqualTo(new RequestName(2, 1));
-        assertThat(untold.take(content)).isEqualTo(new RequestName(2, 2));
-        assertThat(untold.take(content)).isNull();
+        assertThat(unacknowledged.take(content)).isEqualTo(new RequestName(2, 1));
+        assertThat(unacknowledged.take(content)).isEqualTo(new RequestName(2, 2));
+        assertThat(unacknowledged.take(content)).isNull();
     }
 
     @Test
@@ -232,16 +232,16 @@ class RetriesTest {
 
     @Test
     void namesAreForgottenWhenTheyAreOldOrTooMany() {
-        UntoldRequests untold = new UntoldRequests(at.clocks, at.telemetry.metrics());
-        for (int i = 0; i <= UntoldRequests.MAX_REQUESTS; i++) {
-            untold.add(new RequestName(1, i / 2), new RequestName(2, i));
+        UnacknowledgedRequests unacknowledged = new UnacknowledgedRequests(at.clocks, at.telemetry.metrics());
+        for (int i = 0; i <= UnacknowledgedRequests.MAX_REQUESTS; i++) {
+            unacknowledged.add(new RequestName(1, i / 2), new RequestName(2, i));
         }
 
-        assertThat(at.gauge("openwit_untold_requests")).isEqualTo(UntoldRequests.MAX_REQUESTS);
-        assertThat(untold.take(new RequestName(1, 0))).as("the oldest left").isEqualTo(new RequestName(2, 1));
-        assertThat(untold.take(new RequestName(1, 0))).isNull();
-        at.clocks.advance(UntoldRequests.KEPT.plusMillis(1));
-        assertThat(untold.take(new RequestName(1, 5))).isNull();
+        assertThat(at.gauge("openwit_untold_requests")).isEqualTo(UnacknowledgedRequests.MAX_REQUESTS);
+        assertThat(unacknowledged.take(new RequestName(1, 0))).as("the oldest left").isEqualTo(new RequestName(2, 1));
+        assertThat(unacknowledged.take(new RequestName(1, 0))).isNull();
+        at.clocks.advance(UnacknowledgedRequests.KEPT.plusMillis(1));
+        assertThat(unacknowledged.take(new RequestName(1, 5))).isNull();
         assertThat(at.gauge("openwit_untold_requests")).isZero();
     }
 }

@@ -95,7 +95,7 @@ class LostAnswersTest {
 
     /// The client has disconnected. The next equal request is its retry, and the one after that is a new event.
     private void comeAgain() {
-        await().until(() -> behind.telemetry.metrics().untoldRequests.get() == 1);
+        await().until(() -> behind.telemetry.metrics().unacknowledgedRequests.get() == 1);
         disk.countDown();
         ManagedChannel channel = channel();
         try {
@@ -176,6 +176,6 @@ class LostAnswersTest {
         }
 
         assertThat(behind.parts()).isEqualTo(3);
-        assertThat(behind.telemetry.metrics().untoldRequests.get()).isZero();
+        assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
     }
 }

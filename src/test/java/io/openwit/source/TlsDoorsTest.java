@@ -141,7 +141,7 @@ class TlsDoorsTest {
             await().until(() -> !behind.batches.isEmpty());
             socket.close();
 
-            await().until(() -> behind.telemetry.metrics().untoldRequests.get() == 1);
+            await().until(() -> behind.telemetry.metrics().unacknowledgedRequests.get() == 1);
         } finally {
             disk.countDown();
         }
@@ -161,7 +161,7 @@ class TlsDoorsTest {
             byte[] answer = socket.getInputStream().readNBytes(12);
 
             assertThat(new String(answer, US_ASCII)).isEqualTo("HTTP/1.1 200");
-            assertThat(behind.telemetry.metrics().untoldRequests.get()).isZero();
+            assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
         }
     }
 

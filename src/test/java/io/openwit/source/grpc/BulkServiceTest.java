@@ -193,7 +193,7 @@ class BulkServiceTest {
         cut.send(request(Signal.LOGS, rows()));
         await().until(() -> behind.batches.size() == 1);
         cut.call.cancel("the connection is lost", null);
-        await().until(() -> behind.telemetry.metrics().untoldRequests.get() == 1);
+        await().until(() -> behind.telemetry.metrics().unacknowledgedRequests.get() == 1);
         written.countDown();
 
         BulkExporter next = exporter(DoorFixture.TOKEN);
@@ -220,7 +220,7 @@ class BulkServiceTest {
         cut.send(request(Signal.LOGS, otherRows()));
         await().pollDelay(Duration.ofMillis(200)).until(() -> behind.parts() == 1);
         cut.call.cancel("the connection is lost", null);
-        await().until(() -> behind.telemetry.metrics().untoldRequests.get() == 2);
+        await().until(() -> behind.telemetry.metrics().unacknowledgedRequests.get() == 2);
 
         BulkExporter next = exporter(DoorFixture.TOKEN);
         next.send(request(Signal.LOGS, otherRows()));

@@ -794,7 +794,7 @@ class OtlpHttpServerTest {
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
         }
-        assertThat(behind.telemetry.metrics().untoldRequests.get()).isZero();
+        assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
     }
 
     @Test

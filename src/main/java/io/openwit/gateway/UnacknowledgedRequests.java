@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// Remembers requests whose rows may be stored although their clients did not get a success, and whose rows only their
 /// name identifies. The next request with the same content, including its times, is a retry. It takes over the name, so
 /// that the ingest node recognises the rows that it has. Thread-safe.
-final class UntoldRequests {
+final class UnacknowledgedRequests {
     /// Most remembered requests; beyond it, the oldest one is forgotten. Each takes about 200 bytes.
     static final int MAX_REQUESTS = 1 << 16;
 
@@ -22,17 +22,17 @@ final class UntoldRequests {
     private final Metrics metrics;
 
     /// All remembered requests, oldest first.
-    private final ArrayDeque<Untold> all = new ArrayDeque<>();
+    private final ArrayDeque<Remembered> all = new ArrayDeque<>();
 
     /// Requests whose name has not been taken over, by content. Equal requests are different events, so each has its
     /// own name.
-    private final Map<RequestName, ArrayDeque<Untold>> byContent = new HashMap<>();
+    private final Map<RequestName, ArrayDeque<Remembered>> byContent = new HashMap<>();
 
     private volatile boolean empty = true;
 
-    private record Untold(RequestName content, RequestName name, long sinceNanos) {}
+    private record Remembered(RequestName content, RequestName name, long sinceNanos) {}
 
-    UntoldRequests(Clocks clocks, Metrics metrics) {
+    UnacknowledgedRequests(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
         this.metrics = metrics;
     }
@@ -41,9 +41,9 @@ final class UntoldRequests {
     /// @param name the name under which the rows were sent
     synchronized void add(RequestName content, RequestName name) {
         forget(MAX_REQUESTS - 1);
-        Untold untold = new Untold(content, name, clocks.monotonicNanos());
-        all.add(untold);
-        byContent.computeIfAbsent(content, _ -> new ArrayDeque<>()).add(untold);
+        Remembered request = new Remembered(content, name, clocks.monotonicNanos());
+        all.add(request);
+        byContent.computeIfAbsent(content, _ -> new ArrayDeque<>()).add(request);
         report();
     }
 
@@ -56,11 +56,11 @@ final class UntoldRequests {
 
     private synchronized @Nullable RequestName takeOldest(RequestName content) {
         forget(MAX_REQUESTS);
-        ArrayDeque<Untold> equal = byContent.get(content);
+        ArrayDeque<Remembered> equal = byContent.get(content);
         if (equal == null) {
             return null;
         }
-        Untold oldest = equal.remove();
+        Remembered oldest = equal.remove();
         if (equal.isEmpty()) {
             byContent.remove(content);
         }
@@ -71,11 +71,11 @@ final class UntoldRequests {
     /// Removes old requests, and the oldest ones if there are more than `most`.
     private void forget(int most) {
         long now = clocks.monotonicNanos();
-        for (Untold oldest = all.peek();
+        for (Remembered oldest = all.peek();
                 oldest != null && (all.size() > most || now - oldest.sinceNanos > KEPT.toNanos());
                 oldest = all.peek()) {
             all.remove();
-            ArrayDeque<Untold> equal = byContent.get(oldest.content);
+            ArrayDeque<Remembered> equal = byContent.get(oldest.content);
             // A request whose name was taken over stays in `all` until it is old, but is not in `byContent`.
             if (equal != null && equal.peek() == oldest) {
                 equal.remove();
@@ -89,6 +89,6 @@ final class UntoldRequests {
 
     private void report() {
         empty = byContent.isEmpty();
-        metrics.untoldRequests.set(all.size());
+        metrics.unacknowledgedRequests.set(all.size());
     }
 }

@@ -1,0 +1,130 @@
+package io.openwit.gateway;
+
+import io.openwit.columnar.Columns;
+import io.openwit.columnar.Fingerprint;
+import io.openwit.model.FingerprintKey;
+import io.openwit.model.Outcome;
+import io.openwit.model.Outcome.Accepted;
+import io.openwit.model.Outcome.Rejected;
+import io.openwit.model.Outcome.Throttled;
+import io.openwit.model.Outcome.Unavailable;
+import io.openwit.otlp.answer.RequestTimes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The rule for retries: decides which later request counts as a repeat of this one. The ingest node drops rows whose
+/// content and name it has seen, so the rule is the choice of the name. Losing an event is worse than storing a repeat.
+///
+/// | the request has | its name is | so a repeat is |
+/// |---|---|---|
+/// | an `Idempotency-Key`, or a place in Kafka | made from that | recognised |
+/// | only rows that their content identifies, such as spans | none | recognised row by row |
+/// | exact times | none; or its content, if it has several parts | recognised as a whole |
+/// | coarse times | new | recognised if it was refused after some rows were taken, or its answer was lost |
+/// | no times | new | recognised if it was refused after some rows were taken |
+///
+/// In the last two cases [UnacknowledgedRequests] passes the name on to the next equal request, once.
+///
+/// Synchronised on itself: a worker names the rows, delivery threads report outcomes, and the door may report at any
+/// time that the client is gone.
+final class RequestIdentity {
+    /// Need not be secret, because the fingerprints of the parts are keyed.
+    private static final FingerprintKey CONTENT_KEY = new FingerprintKey(0, 1);
+
+    private final RequestName newName;
+    private final UnacknowledgedRequests unacknowledged;
+
+    /// Set if only their name identifies the rows.
+    private @Nullable Named named;
+
+    /// Whether an ingest node has, or may have, stored rows under their name.
+    private boolean mayBeTaken;
+
+    private boolean isAnswerLost;
+    private boolean isRemembered;
+
+    /// @param content fingerprint of all rows
+    /// @param haveTimes whether any row has a time; then equal requests happened at the same moment
+    private record Named(RequestName content, RequestName name, boolean haveTimes) {}
+
+    /// @param newName unique; the names of its pieces, fewer than 2^20, are unique too
+    RequestIdentity(RequestName newName, UnacknowledgedRequests unacknowledged) {
+        this.newName = newName;
+        this.unacknowledged = unacknowledged;
+    }
+
+    /// Returns the name of the request's rows. Called once, when they have been read.
+    ///
+    /// @param parts for each part with rows, the columns in which it is the last part
+    /// @param times how well the times of the rows identify the request
+    RequestName name(ExportRequest request, List<Columns> parts, RequestTimes.Precision times) {
+        RequestName given = request.name();
+        if (given != null) {
+            return given;
+        }
+        if (parts.stream().allMatch(Columns::partMatchesAlone)) {
+            return RequestName.NONE;
+        }
+        return switch (times) {
+            // A request with a single part needs no name, because the part's fingerprint covers all rows.
+            case EXACT -> parts.size() == 1 ? RequestName.NONE : content(parts);
+            case COARSE -> inheritedOrNew(content(parts), true);
+            case NONE -> inheritedOrNew(content(parts), false);
+        };
+    }
+
+    private static RequestName content(List<Columns> parts) {
+        if (parts.size() == 1) {
+            return new RequestName(parts.getFirst().partContentHigh(), parts.getFirst().partContentLow());
+        }
+        Fingerprint content = new Fingerprint(CONTENT_KEY);
+        parts.forEach(part -> content.add(part.partContentHigh(), part.partContentLow()));
+        return new RequestName(content.high(), content.low());
+    }
+
+    private synchronized RequestName inheritedOrNew(RequestName content, boolean haveTimes) {
+        RequestName inherited = unacknowledged.take(content);
+        RequestName name = inherited == null ? newName : inherited;
+        named = new Named(content, name, haveTimes);
+        mayBeTaken = inherited != null;
+        rememberLostAnswer();
+        return name;
+    }
+
+    /// Notes the outcome of reading the request, or of one of its parts.
+    synchronized void partEnded(Outcome outcome) {
+        mayBeTaken |= switch (outcome) {
+            case Accepted accepted -> accepted.rows() + accepted.duplicates() > 0;
+            case Unavailable _ -> true;
+            case Throttled _, Rejected _ -> false;
+        };
+    }
+
+    /// Notes the answer, before the client gets it. The request is remembered if the client will retry and some rows
+    /// may be stored already.
+    synchronized void answered(Outcome answer) {
+        if (mayBeTaken && (answer instanceof Throttled || answer instanceof Unavailable)) {
+            remember();
+        }
+    }
+
+    /// Notes that the client does not get the answer.
+    synchronized void answerLost() {
+        isAnswerLost = true;
+        rememberLostAnswer();
+    }
+
+    /// Without times, an equal request may come much later and be another event, so such a request is not remembered.
+    private void rememberLostAnswer() {
+        if (isAnswerLost && named != null && named.haveTimes) {
+            remember();
+        }
+    }
+
+    private void remember() {
+        if (named != null && !isRemembered) {
+            isRemembered = true;
+            unacknowledged.add(named.content, named.name);
+        }
+    }
+}
