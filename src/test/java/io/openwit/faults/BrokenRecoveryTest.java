@@ -2,14 +2,15 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.Ended;
 import io.openwit.pipeline.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -35,9 +36,9 @@ class BrokenRecoveryTest {
             Map<String, String> settings = outside.settings(data);
             try (NodeProcess node = outside.start(settings)) {
                 LoadRun load = outside.load(how -> how.rowsPerSecond(10_000).duplicates(0.2));
-                Surroundings.awaitAcknowledged(load, 10_000);
-                load.stop();
-                assertThat(load.await(Duration.ofSeconds(60))).isTrue();
+                Surroundings.awaitAcknowledged(load, Effort.of(1_000, 10_000));
+                await().atMost(Surroundings.LIMIT).until(() -> load.progress().counts().duplicateRequests() > 0);
+                Surroundings.finish(load);
                 node.kill();
             }
             List<String> before = dump(data);
@@ -47,7 +48,7 @@ class BrokenRecoveryTest {
                 List<String> tracer = Strace.from(fault, "fdatasync", List.of(), outside.newReport());
                 try (NodeProcess node = outside.launch(tracer, settings)) {
                     assertThatThrownBy(node::awaitReady).isInstanceOf(IOException.class);
-                    assertThat(node.awaitEnd(Duration.ofSeconds(5))).isEqualTo(KILLED);
+                    assertThat(node.awaitEnd(Surroundings.LIMIT)).isEqualTo(KILLED);
                 }
             }
 

@@ -2,13 +2,14 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -21,13 +22,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// the failed pages are already clean in the cache. So the test cuts the power directly afterwards. The unforced group
 /// is then lost, and if it was acknowledged, the test fails.
 class FailedForceTest {
-    /// Number of the force that fails, counted per thread: the first one of the WAL's writer, and later ones before and
-    /// after the end of a segment.
-    private static final int[] FAILING = {1, 2, 9, 60};
+    /// Numbers of the forces that fail, counted per thread: the first one of the WAL's writer, and others before the end
+    /// of a segment.
+    private static final List<Integer> EARLY = List.of(1, 2, 9);
+
+    /// A force after the end of a segment.
+    private static final int LATE = 60;
 
     private static final int MAX_FAILING = 300;
 
-    private static final long DISK_BYTES = (long) Surroundings.SCALE << 30;
+    private static final long DISK_BYTES = (long) Effort.faults(1, 1) << 30;
     private static final int POISONED = 3;
     private static final String INJECTED = "(INJECTED)";
 
@@ -42,12 +46,13 @@ class FailedForceTest {
                 Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {
             Path data = disk.path().resolve("data");
             Map<String, String> settings = outside.settings(data);
-            for (int k : failing(random)) {
+            List<Integer> failing = failing(random);
+            for (int k : failing) {
                 Path report = outside.newReport();
                 try (NodeProcess node = outside.launch(tracer(k, data, report), settings)) {
                     node.awaitReady();
                     try (LoadRun load = outside.load(how -> how.rowsPerSecond(8_000))) {
-                        assertThat(node.awaitEnd(Duration.ofSeconds(40))).as("force " + k).isEqualTo(POISONED);
+                        assertThat(node.awaitEnd(Surroundings.LIMIT)).as("force " + k).isEqualTo(POISONED);
                         disk.cutPower();
                     }
                 }
@@ -57,7 +62,7 @@ class FailedForceTest {
             }
             Account account = outside.drained(settings);
 
-            System.out.printf("faults: %d failed forces: %s seed=%d%n", FAILING.length * Surroundings.SCALE, account, seed);
+            System.out.printf("faults: %d failed forces: %s seed=%d%n", failing.size(), account, seed);
             assertThat(account.acknowledged()).isGreaterThan(1000);
             assertThat(account.lost()).as("acknowledged behind the failure, seed " + seed).isZero();
             assertThat(account.twice()).as("stored twice, seed " + seed).isZero();
@@ -77,21 +82,22 @@ class FailedForceTest {
                     outside.newReport());
 
             try (NodeProcess node = outside.launch(firstFails, settings)) {
-                assertThat(node.awaitEnd(Duration.ofSeconds(40))).as(node::errors).isEqualTo(POISONED);
+                assertThat(node.awaitEnd(Surroundings.LIMIT)).as(node::errors).isEqualTo(POISONED);
                 assertThat(node.errors()).contains(data.resolve("wal").toString(), "repair the disk");
             }
 
-            try (NodeProcess node = outside.start(settings)) {
-                assertThat(node.terminate()).isZero();
-            }
+            outside.startInJvm(settings).stop();
         }
     }
 
     /// The first number is for the first force of a new WAL. A later start first forces the copy of the last group.
-    private static int[] failing(Random random) {
-        return IntStream.range(0, FAILING.length * Surroundings.SCALE)
-                .map(i -> i < FAILING.length ? FAILING[i] : 2 + random.nextInt(MAX_FAILING))
-                .toArray();
+    private static List<Integer> failing(Random random) {
+        List<Integer> failing = new ArrayList<>(Effort.sample(EARLY, 1));
+        failing.add(LATE);
+        while (failing.size() < Effort.faults(2, 4)) {
+            failing.add(2 + random.nextInt(MAX_FAILING));
+        }
+        return failing;
     }
 
     private static List<String> tracer(int k, Path data, Path report) throws IOException {

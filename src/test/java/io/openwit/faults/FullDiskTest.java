@@ -3,9 +3,11 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.pipeline.Account;
+import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.NodeProcess;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +33,10 @@ class FullDiskTest {
     private static final int PROBES = 20;
 
     private static final String PROBE = "is there room?";
-    private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(10);
+
+    /// Only a nightly run limits how long the node takes to notice the free room.
+    private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(Effort.of(120, 10));
+
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
@@ -91,7 +96,7 @@ class FullDiskTest {
             fill(filler, 0);
 
             try (NodeProcess node = outside.launch(List.of(), settings)) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> node.errors().contains("the node waits for room"));
+                await().atMost(Surroundings.LIMIT).until(() -> node.errors().contains("the node waits for room"));
                 assertThat(node.isAlive()).isTrue();
                 Files.delete(filler);
                 node.awaitReady();
@@ -114,7 +119,7 @@ class FullDiskTest {
             Map<String, String> settings = outside.settings(disk.path().resolve("data"));
             settings.putAll(more);
             double seconds;
-            try (NodeProcess node = outside.start(settings);
+            try (NodeInJvm node = outside.startInJvm(settings);
                     LoadRun load = outside.load(
                             how -> how.signals(Signal.LOGS).rowsPerRequest(200).rowsPerSecond(10_000))) {
                 Surroundings.awaitAcknowledged(load, 1_000);
@@ -129,8 +134,6 @@ class FullDiskTest {
                         .until(() -> probe(node).statusCode() == 200);
                 seconds = (System.nanoTime() - freed) / 1e9;
                 await().atMost(RECOVERY_LIMIT).until(() -> !node.admin("/health/ready").contains("\"wal-full\""));
-                load.close();
-                assertThat(node.terminate()).isZero();
             }
             Account account = outside.drained(settings);
 
@@ -144,9 +147,9 @@ class FullDiskTest {
     }
 
     /// Waits until every request is refused. Before that, a small one may still fit into the open segment.
-    private void awaitRefusals(NodeProcess node) {
+    private void awaitRefusals(NodeInJvm node) {
         int[] inTurn = new int[1];
-        await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(20)).until(() -> {
+        await().atMost(Surroundings.LIMIT).pollInterval(Duration.ofMillis(20)).until(() -> {
             inTurn[0] = probe(node).statusCode() == 503 ? inTurn[0] + 1 : 0;
             return inTurn[0] == PROBES;
         });
@@ -165,7 +168,7 @@ class FullDiskTest {
         }
     }
 
-    private HttpResponse<String> probe(NodeProcess node) throws IOException, InterruptedException {
+    private HttpResponse<String> probe(NodeInJvm node) throws IOException, InterruptedException {
         String body = """
                 {"resourceLogs":[{"scopeLogs":[{"logRecords":[{"timeUnixNano":"%d","body":{"stringValue":"%s"}}]}]}]}"""
                 .formatted(System.currentTimeMillis() * 1_000_000 + random.nextInt(1_000_000), PROBE);

@@ -3,12 +3,12 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.wal.WalVerifier;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// The node's data directory is on its own ext4 file system, and the power is cut while the node writes. Unforced data
 /// is lost, unlike after a `kill -9`. Storage is down until the end, so only the WAL has the acknowledged rows.
 class PowerCutTest {
-    private static final int CUTS = 4 * Surroundings.SCALE;
-    private static final long DISK_BYTES = (long) Surroundings.SCALE << 30;
-    private static final int MAX_ROWS_BEFORE = 12_000;
+    private static final int CUTS = Effort.faults(2, 4);
+    private static final long DISK_BYTES = (long) Effort.faults(1, 1) << 30;
+    private static final int MAX_ROWS_BEFORE = Effort.of(4_000, 12_000);
     private static final int POISONED = 3;
 
     @TempDir
@@ -45,7 +45,7 @@ class PowerCutTest {
             for (int cut = 0; cut < CUTS; cut++) {
                 try (NodeProcess node = outside.start(settings)) {
                     loadUntilThePowerGoes(outside, disk);
-                    assertThat(node.awaitEnd(Duration.ofSeconds(20))).as(node::errors).isEqualTo(POISONED);
+                    assertThat(node.awaitEnd(Surroundings.LIMIT)).as(node::errors).isEqualTo(POISONED);
                 }
                 disk.unmount();
                 disk.mount();
@@ -88,7 +88,7 @@ class PowerCutTest {
 
     private void loadUntilThePowerGoes(Surroundings outside, Mount disk) throws Exception {
         try (LoadRun load = outside.load(how -> how.rowsPerSecond(8_000))) {
-            Surroundings.awaitAcknowledged(load, 1 + random.nextInt(MAX_ROWS_BEFORE));
+            Surroundings.awaitAcknowledged(load, 101 + random.nextInt(MAX_ROWS_BEFORE));
             TimeUnit.MICROSECONDS.sleep(random.nextInt(20_000));
             disk.cutPower();
         }

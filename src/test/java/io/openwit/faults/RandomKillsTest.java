@@ -2,11 +2,11 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `kill -9` at random times, under load and while the node starts.
 class RandomKillsTest {
-    private static final int KILLS = 20 * Surroundings.SCALE;
+    private static final int KILLS = Effort.faults(5, 20);
 
     /// One kill in this many hits a node that is not ready yet.
     private static final int STARTING = 4;
 
-    private static final int MAX_RUNNING_MILLIS = 900;
+    private static final int MAX_ROWS_BEFORE = 2_000;
     private static final int MAX_STARTING_MILLIS = 1500;
 
     @Test
@@ -40,14 +40,15 @@ class RandomKillsTest {
                         TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_STARTING_MILLIS));
                     } else {
                         node.awaitReady();
-                        TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_RUNNING_MILLIS));
+                        long before = load.progress().counts().rowsAcknowledged();
+                        Surroundings.awaitAcknowledged(load, before + random.nextInt(MAX_ROWS_BEFORE));
+                        TimeUnit.MICROSECONDS.sleep(random.nextInt(20_000));
                     }
                     node.kill();
                 }
             }
             try (NodeProcess node = outside.start(settings)) {
-                load.stop();
-                assertThat(load.await(Duration.ofSeconds(60))).isTrue();
+                Surroundings.finish(load);
                 node.kill();
             }
             Account account = outside.drained(settings);

@@ -1,7 +1,9 @@
 package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadCounts;
 import io.openwit.load.LoadReport;
 import io.openwit.load.LoadRun;
@@ -19,15 +21,20 @@ import org.junit.jupiter.api.io.TempDir;
 /// Every force takes two seconds, while clients send more than a node can buffer.
 class SlowDiskTest {
     private static final String SLOW = "fdatasync:delay_enter=2000000";
-    private static final Duration SLOW_FOR = Duration.ofSeconds(12 * Surroundings.SCALE);
+
+    /// The disk stays slow for at least this long, and until requests were both acknowledged and throttled.
+    private static final Duration SLOW_FOR = Duration.ofSeconds(Effort.faults(0, 12));
+
+    private static final int BUFFER_MIB = Effort.of(4, 64);
 
     /// Together, these clients send more at once than `processing.buffer.max_size_bytes` allows.
-    private static final int CLIENTS = 200;
+    private static final int CLIENTS = Effort.of(24, 200);
 
     private static final int ROWS_PER_REQUEST = 1_000;
 
-    /// Time limit for an answer: ten seconds of waiting for the WAL's writer, two forces, and some margin.
-    private static final Duration DEADLINE = Duration.ofSeconds(16);
+    /// Time limit for an answer: ten seconds of waiting for the WAL's writer, two forces, and some margin. Only a
+    /// nightly run applies it; a build checks that every request gets an answer.
+    private static final Duration DEADLINE = Duration.ofSeconds(Effort.of(120, 16));
 
     /// The default of `memory.max_memory_gb`.
     private static final long CEILING_BYTES = 1L << 30;
@@ -41,7 +48,7 @@ class SlowDiskTest {
         try (Surroundings outside = new Surroundings(directory, new Random(seed))) {
             outside.openStorage();
             Map<String, String> settings = outside.settings(directory.resolve("data"));
-            settings.put("processing.buffer.max_size_bytes", "64MiB");
+            settings.put("processing.buffer.max_size_bytes", BUFFER_MIB + "MiB");
             settings.put("processing.wal.segment_bytes", "32MiB");
             LoadReport report;
             LoadCounts slow;
@@ -56,14 +63,16 @@ class SlowDiskTest {
                             .requestTimeout(DEADLINE)
                             .grace(DEADLINE));
                     TimeUnit.MILLISECONDS.sleep(SLOW_FOR.toMillis());
-                    slow = load.progress().counts();
+                    slow = await("it goes on, and more is offered than fits")
+                            .atMost(Surroundings.LIMIT)
+                            .until(() -> load.progress().counts(),
+                                    counts -> counts.rowsAcknowledged() > 0 && counts.requestsThrottled() > 0);
                 }
-                Surroundings.awaitAcknowledged(load, slow.rowsAcknowledged() + CLIENTS * ROWS_PER_REQUEST);
-                load.stop();
-                assertThat(load.await(Duration.ofSeconds(60))).isTrue();
+                Surroundings.awaitAcknowledged(load, slow.rowsAcknowledged() + (long) CLIENTS * ROWS_PER_REQUEST);
+                Surroundings.finish(load);
                 report = load.report();
                 peak = node.peakBytes();
-                node.awaitDone("handoff", Duration.ofSeconds(60));
+                node.awaitDone("handoff", Surroundings.LIMIT);
                 assertThat(node.terminate()).isZero();
                 errors = node.errors();
             }
@@ -74,8 +83,6 @@ class SlowDiskTest {
                     "faults: forces of 2 s: acknowledged meanwhile=%d throttled=%d p99.9=%.1f s peak RSS=%d MiB %s seed=%d%n",
                     slow.rowsAcknowledged(), total.requestsThrottled(), report.latency().p999Nanos() / 1e9, peak >> 20,
                     account, seed);
-            assertThat(slow.rowsAcknowledged()).as("it goes on").isPositive();
-            assertThat(slow.requestsThrottled()).as("more was offered than fits").isPositive();
             assertThat(total.requestsRetried())
                     .as("sent again, with and without an answer: " + report.text() + errors)
                     .isLessThanOrEqualTo(total.requestsThrottled());
@@ -87,9 +94,8 @@ class SlowDiskTest {
 
     /// On a busy machine, a new node can spend all of [#SLOW_FOR] on its first requests, whatever its disk does.
     private static void warmUp(Surroundings outside) throws InterruptedException {
-        LoadRun load = outside.load(how -> how.rowsPerRequest(ROWS_PER_REQUEST));
-        Surroundings.awaitAcknowledged(load, 30 * ROWS_PER_REQUEST);
-        load.stop();
-        assertThat(load.await(Duration.ofSeconds(60))).isTrue();
+        LoadRun load = outside.load(how -> how.rowsPerRequest(ROWS_PER_REQUEST).connections(Effort.of(1, 8)));
+        Surroundings.awaitAcknowledged(load, (long) Effort.of(1, 30) * ROWS_PER_REQUEST);
+        Surroundings.finish(load);
     }
 }

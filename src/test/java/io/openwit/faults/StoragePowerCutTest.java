@@ -2,6 +2,7 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.BatchId;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Storage has its own disk, and the power is cut directly after an answer. Unforced data is lost, unlike after a `kill
 /// -9`.
 class StoragePowerCutTest {
-    private static final int CUTS = 2 * Surroundings.SCALE;
+    private static final int CUTS = Effort.faults(1, 2);
     private static final int BATCHES = 12;
     private static final int ROWS = StoredBatches.ROWS;
     private static final long DISK_BYTES = 1L << 30;

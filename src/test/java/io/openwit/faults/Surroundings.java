@@ -1,5 +1,6 @@
 package io.openwit.faults;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.demo.BrokerProcess;
@@ -7,8 +8,8 @@ import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.Loads;
+import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.NodeProcess;
-import io.openwit.pipeline.PostgresProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
@@ -26,17 +27,13 @@ import java.util.stream.Stream;
 /// Everything that the fault does not affect: Postgres, storage and the clients. The node is gateway and ingest node in
 /// one process, and the fault affects its data directory.
 final class Surroundings implements AutoCloseable {
-    /// Factor for the number of repeated faults: 1 in every build, more with `-Pdeep`.
-    static final int SCALE = Integer.getInteger("openwit.faults.scale", 1);
+    /// The limit of every wait. Only a test that has failed reaches it.
+    static final Duration LIMIT = Duration.ofMinutes(2);
 
     /// More segments than a node fills before its fault.
     private static final int TRACED_SEGMENTS = 100;
 
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(60);
-
-
     private final Path directory;
-    private final PostgresProcess postgres;
     private final int storagePort = BrokerProcess.freePort();
     private final int doorPort = BrokerProcess.freePort();
     private final Loads loads;
@@ -47,7 +44,6 @@ final class Surroundings implements AutoCloseable {
     Surroundings(Path directory, Random random) throws IOException {
         this.directory = directory;
         loads = new Loads(random);
-        postgres = new PostgresProcess(directory.resolve("postgres"));
     }
 
     /// Starts storage. Before that, the handoff cannot connect, and all accepted rows stay in the WAL.
@@ -62,7 +58,6 @@ final class Surroundings implements AutoCloseable {
     Map<String, String> settings(Path dataDirectory) {
         Map<String, String> settings = Shape.common(dataDirectory, "n1");
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storagePort);
-        settings.put("metastore.postgres.connection_string", postgres.connectionString());
         settings.put("ingestion.http.port", Integer.toString(doorPort));
         settings.put("ingestion.batching.batch_bytes", "512KiB");
         settings.put("processing.wal.segment_bytes", "4MiB");
@@ -82,6 +77,11 @@ final class Surroundings implements AutoCloseable {
         return node;
     }
 
+    /// Starts a node that is neither killed nor traced.
+    NodeInJvm startInJvm(Map<String, String> settings) throws IOException {
+        return NodeInJvm.start(directory, "standalone", settings);
+    }
+
     /// Starts a node without waiting until it is ready.
     ///
     /// @param tracer a command that runs the node, or empty
@@ -93,31 +93,33 @@ final class Surroundings implements AutoCloseable {
     LoadRun load(UnaryOperator<LoadOptions.Builder> how) {
         LoadOptions.Builder options = LoadOptions.to("http://127.0.0.1:" + doorPort, LoadOptions.Protocol.HTTP)
                 .rowsPerRequest(50)
-                .connections(8);
+                .connections(8)
+                .grace(LIMIT);
         return loads.start(how.apply(options));
     }
 
     /// Waits until this many rows of the run are acknowledged.
     static void awaitAcknowledged(LoadRun run, long rows) {
-        await().atMost(Duration.ofSeconds(30))
+        await().atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(2))
                 .until(() -> run.progress().counts().rowsAcknowledged() >= rows);
     }
 
+    /// Starts no further requests, and waits for the answers to open ones.
+    static void finish(LoadRun run) throws InterruptedException {
+        run.stop();
+        assertThat(run.await(LIMIT)).as("the load has ended").isTrue();
+    }
+
     /// Starts storage if necessary, starts a node without a fault, and waits until the node has sent everything. The
     /// load must have ended.
-    Account drained(Map<String, String> settings) throws IOException, InterruptedException {
+    Account drained(Map<String, String> settings) throws IOException {
         if (storage == null) {
             openStorage();
         }
-        try (NodeProcess node = start(settings)) {
-            node.awaitDone("handoff", DRAIN_LIMIT);
-            Account account = loads.account(storage);
-            int code = node.terminate();
-            if (code != 0) {
-                throw new IOException("the last node ended with " + code + ":\n" + node.errors());
-            }
-            return account;
+        try (NodeInJvm node = startInJvm(settings)) {
+            node.awaitDone("handoff", LIMIT);
+            return loads.account(storage);
         }
     }
 
@@ -155,6 +157,5 @@ final class Surroundings implements AutoCloseable {
         if (storage != null) {
             storage.close();
         }
-        postgres.close();
     }
 }

@@ -2,12 +2,12 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Writes succeed, but fail when the kernel writes them back. No fault is injected.
 class WriteBackFailureTest {
     private static final long PROMISED_BYTES = 512L << 20;
-    private static final long REAL_BYTES = 64L << 20;
+    private static final long REAL_BYTES = (long) Effort.of(24, 64) << 20;
     private static final int POISONED = 3;
 
     @Test
@@ -31,7 +31,7 @@ class WriteBackFailureTest {
             try (NodeProcess node = outside.start(settings);
                     LoadRun load = outside.load(how -> how.signals(Signal.LOGS).rowsPerRequest(500))) {
                 Surroundings.awaitAcknowledged(load, 1);
-                assertThat(node.awaitEnd(Duration.ofSeconds(60))).as(node::errors).isEqualTo(POISONED);
+                assertThat(node.awaitEnd(Surroundings.LIMIT)).as(node::errors).isEqualTo(POISONED);
             }
             disk.unmount();
             memory.resize(PROMISED_BYTES * 2);

@@ -16,11 +16,23 @@ public final class Effort {
 
     private static final boolean IS_FULL = Boolean.getBoolean("openwit.nightly");
 
+    /// 1, and more in the profile `deep`.
+    private static final int FAULTS_SCALE = Integer.getInteger("openwit.faults.scale", 1);
+
     private Effort() {}
+
+    public static boolean isNightly() {
+        return IS_FULL;
+    }
 
     /// Chooses a number of repetitions, or a size.
     public static int of(int inBuild, int nightly) {
         return IS_FULL ? nightly : inBuild;
+    }
+
+    /// Chooses how many faults a test causes, or how long a fault lasts. `-Dfaults.scale=N` multiplies the number.
+    public static int faults(int inBuild, int nightly) {
+        return of(inBuild, nightly) * FAULTS_SCALE;
     }
 
     /// Draws `inBuild` of the cases by [#SEED], and keeps their order. A nightly run gets all cases.

@@ -3,26 +3,41 @@ package io.openwit.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.bench.BenchBatches;
 import io.openwit.bench.BenchNode;
 import io.openwit.bench.BenchNode.Behind;
+import io.openwit.bench.MeteredDisk;
 import io.openwit.bench.Producers;
+import io.openwit.guards.Effort;
+import io.openwit.ingest.IngestConfig;
+import io.openwit.ingest.IngestNode;
 import io.openwit.model.Batch;
+import io.openwit.model.NodeId;
+import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.process.Loops;
 import io.openwit.process.SystemClocks;
+import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A start reads the heads files and the last segments of the WAL, but not the backlog.
 class StartWithBacklogTest {
+    private static final long SMALL_SEGMENT_BYTES = 4L << 20;
+    private static final long SMALL_BACKLOG_BYTES = 10 * SMALL_SEGMENT_BYTES;
+
     private static final long BACKLOG_BYTES = 1_000_000_000;
 
     /// Limit for the bytes read besides the heads files.
@@ -34,8 +49,7 @@ class StartWithBacklogTest {
     /// Time of a random memory access on the reference machine without neighbours.
     private static final double QUIET_ACCESS_NANOS = 22;
 
-    private static final Duration HEADS_LIMIT = Duration.ofSeconds(30);
-    private static final Duration BUILD_LIMIT = Duration.ofMinutes(2);
+    private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int REQUESTS = 8;
     private static final int ROWS_PER_REQUEST = 1_000;
 
@@ -45,6 +59,43 @@ class StartWithBacklogTest {
     private final SystemClocks clocks = new SystemClocks();
 
     @Test
+    void aStartReadsTheHeadsFilesAndAtMostThreeSegments() throws Exception {
+        Batch batch = BenchBatches.ofRequests(Signal.LOGS, 2, ROWS_PER_REQUEST);
+        MeteredDisk before = new MeteredDisk();
+        IngestNode node = openWithSmallSegments(before);
+        node.log().follower("standing", true);
+        Loops loops = new Loops(new Telemetry(clocks, OpenTelemetry.noop()).alarms(), Duration.ofSeconds(1));
+        loops.start("wal-writer", node.writeLoop());
+        loops.start("wal-keeper", node.keeper());
+        try {
+            for (int number = 0; number < SMALL_BACKLOG_BYTES / batch.bytes(); number++) {
+                assertThat(node.consume(BenchBatches.anew(batch, number, TenantId.DEFAULT))).isInstanceOf(Accepted.class);
+            }
+            awaitHeads();
+        } finally {
+            assertThat(List.of(loops.stop("wal-keeper", LIMIT), loops.stop("wal-writer", LIMIT))).containsOnly(true);
+            before.letGo();
+        }
+        long headsBytes = headsBytes();
+
+        MeteredDisk disk = new MeteredDisk();
+        long lag = openWithSmallSegments(disk).log().follower("standing", true).lagBytes();
+        disk.letGo();
+
+        assertThat(lag).isGreaterThan(SMALL_BACKLOG_BYTES * 9 / 10);
+        assertThat(headsBytes).isPositive();
+        assertThat(disk.read.sum()).isLessThanOrEqualTo(3 * SMALL_SEGMENT_BYTES + headsBytes);
+    }
+
+    private IngestNode openWithSmallSegments(MeteredDisk disk) throws IOException {
+        IngestConfig config = new IngestConfig(dir, new NodeId("n1"), SMALL_SEGMENT_BYTES, 4 * SMALL_BACKLOG_BYTES, 0,
+                true, true, Map.of(), Duration.ofHours(1), 1 << 19, Duration.ofHours(1), 1 << 10, SMALL_SEGMENT_BYTES);
+        Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+        return IngestNode.open(config, disk, clocks, new SplittableRandom(1), telemetry, () -> 0, () -> {});
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
     void aNodeThatWasKilledIsReadyInTwoSecondsWithAGigabyteThatNobodyHasRead() throws Exception {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS, ROWS_PER_REQUEST);
         BenchNode before = BenchNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
@@ -52,15 +103,12 @@ class StartWithBacklogTest {
                 .run(
                         before.node(),
                         number -> BenchBatches.anew(batch, number, TenantId.DEFAULT),
-                        BUILD_LIMIT,
+                        LIMIT,
                         BACKLOG_BYTES / batch.bytes());
         assertThat(result.batches()).isEqualTo(BACKLOG_BYTES / batch.bytes());
-        await().atMost(HEADS_LIMIT).until(() -> files(".heads").size() == segments() - 1);
+        awaitHeads();
         before.abandon();
-        long headsBytes = 0;
-        for (Path each : files(".heads")) {
-            headsBytes += Files.size(each);
-        }
+        long headsBytes = headsBytes();
 
         // The limit applies to the CPU time of the thread that opens the WAL, because elapsed time includes other
         // processes. Neighbours on the machine slow down even the CPU time.
@@ -108,6 +156,18 @@ class StartWithBacklogTest {
 
     private static long threadCpuNanos() {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    }
+
+    private void awaitHeads() {
+        await().atMost(LIMIT).until(() -> files(".heads").size() == segments() - 1);
+    }
+
+    private long headsBytes() throws IOException {
+        long bytes = 0;
+        for (Path each : files(".heads")) {
+            bytes += Files.size(each);
+        }
+        return bytes;
     }
 
     /// Number of segments, including the open one.

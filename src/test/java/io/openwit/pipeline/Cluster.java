@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.demo.BrokerProcess;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.pipeline.NodeProcess.How;
 import java.io.IOException;
@@ -19,11 +20,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
-/// A whole cluster of real processes that find each other by gossip: 2 gateways, 3 ingest nodes, 1 storage node, 2
-/// control nodes, and a Postgres.
+/// A whole cluster of real nodes that find each other by gossip: 2 gateways, 3 ingest nodes, 1 storage node, 2 control
+/// nodes, and a Postgres. In a nightly run each node is a process. In a build only the nodes that a test will kill are
+/// processes, and the others run in the test's JVM.
 final class Cluster implements AutoCloseable {
-    static final Duration LIMIT = Duration.ofSeconds(90);
+    static final Duration LIMIT = Duration.ofMinutes(2);
 
     /// The roles of the nodes, in the order in which they start: a gateway waits for an ingest node.
     private static final Map<String, String> ROLES = new LinkedHashMap<>();
@@ -62,10 +65,14 @@ final class Cluster implements AutoCloseable {
     private final Path secret;
     private final String seeds;
     private final Map<String, String> gossip = new LinkedHashMap<>();
-    private final Map<String, NodeProcess> nodes = new LinkedHashMap<>();
+    private final Set<String> processes;
+    private final Map<String, RunningNode> nodes = new LinkedHashMap<>();
 
     /// Starts all nodes, and waits until both gateways send rows to all ingest nodes.
-    Cluster(Path directory, Site site) throws IOException {
+    ///
+    /// @param victims the nodes that the test kills or pauses, or that run elsewhere
+    Cluster(Path directory, Site site, String... victims) throws IOException {
+        processes = Effort.isNightly() ? ROLES.keySet() : Set.of(victims);
         this.directory = directory;
         this.site = site;
         secret = Files.writeString(directory.resolve("gossip.secret"), "0123456789abcdef".repeat(4));
@@ -78,8 +85,10 @@ final class Cluster implements AutoCloseable {
         toPostgres = new CutProxy(
                 InetAddress.getByName(site.address()), URI.create(postgres.connectionString()).getPort());
         try {
-            start(List.of("s1"));
-            start(ROLES.keySet().stream().filter(name -> !name.equals("s1")).toList());
+            start("s1");
+            start("c1", "n1", "n2", "n3");
+            awaitLeading("c1");
+            start("c2", "g1", "g2");
             awaitRouted(3);
         } catch (IOException | RuntimeException e) {
             close();
@@ -87,23 +96,33 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    private void start(List<String> names) throws IOException {
+    private void start(String... names) throws IOException {
+        List<NodeProcess> starting = new ArrayList<>();
         for (String name : names) {
-            Place place = site.elsewhere().get(name);
-            How how = place == null ? How.plain() : How.plain().in(place.wrapper());
-            nodes.put(name, NodeProcess.launch(how, directory, String.valueOf(ROLES.get(name)), settings(name)));
+            if (processes.contains(name)) {
+                Place place = site.elsewhere().get(name);
+                How how = place == null ? How.plain() : How.plain().in(place.wrapper());
+                starting.add(NodeProcess.launch(how, directory, ROLES.get(name), settings(name)));
+                nodes.put(name, starting.getLast());
+            }
         }
         for (String name : names) {
-            node(name).awaitReady();
+            if (!processes.contains(name)) {
+                nodes.put(name, NodeInJvm.start(directory, ROLES.get(name), settings(name)));
+            }
+        }
+        for (NodeProcess node : starting) {
+            node.awaitReady();
         }
     }
 
     private Map<String, String> settings(String name) {
-        Map<String, String> settings = Shape.common(directory.resolve(name), name);
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
         settings.put("networking.gossip.listen_addr", String.valueOf(gossip.get(name)));
         settings.put("networking.gossip.seeds", seeds);
         settings.put("networking.gossip.secret_file", secret.toString());
         settings.put("storage_node.sql.memory_bytes", "256MiB");
+        settings.put("processing.dedup.max_entries", "65536");
         if (!site.equals(Site.LOOPBACK)) {
             settings.put("security.allow_unauthenticated", "true");
             settings.put("ingest_node.bind", site.addressOf(name));
@@ -121,15 +140,29 @@ final class Cluster implements AutoCloseable {
         return settings;
     }
 
-    NodeProcess node(String name) {
-        NodeProcess node = nodes.get(name);
+    /// A victim, until it has been started again.
+    NodeProcess process(String name) {
+        return (NodeProcess) node(name);
+    }
+
+    /// Starts a victim after its end.
+    void startAgain(String name) throws IOException {
+        if (Effort.isNightly()) {
+            node(name).startAgain();
+        } else {
+            nodes.put(name, process(name).startAgainInJvm());
+        }
+    }
+
+    private RunningNode node(String name) {
+        RunningNode node = nodes.get(name);
         if (node == null) {
             throw new IllegalStateException("not started: " + name);
         }
         return node;
     }
 
-    List<NodeProcess> of(String role) {
+    List<RunningNode> of(String role) {
         return nodes.entrySet().stream()
                 .filter(node -> role.equals(ROLES.get(node.getKey())))
                 .map(Map.Entry::getValue)
@@ -141,7 +174,7 @@ final class Cluster implements AutoCloseable {
     /// @return how long that took
     Duration awaitRouted(int count) {
         long start = System.nanoTime();
-        for (NodeProcess gateway : of("gateway")) {
+        for (RunningNode gateway : of("gateway")) {
             await().atMost(LIMIT)
                     .pollInterval(Duration.ofMillis(100))
                     .until(() -> gateway.metric("openwit_routed_nodes") == count);
@@ -149,30 +182,40 @@ final class Cluster implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /// Waits until a control node leads, and returns its name.
-    String awaitLeader() {
-        return await().atMost(LIMIT).pollInterval(Duration.ofMillis(100)).until(this::leader, name -> !name.isEmpty());
+    /// Lets `c1` lead. It starts first, but on a busy machine its lease may have passed to `c2`.
+    void letFirstLead() throws IOException, InterruptedException {
+        if (node("c1").metric("openwit_control_leading") != 1) {
+            node("c2").stop();
+            awaitLeading("c1");
+            node("c2").startAgain();
+        }
     }
 
-    private String leader() throws IOException, InterruptedException {
-        for (String name : List.of("c1", "c2")) {
-            if (node(name).isAlive() && node(name).metric("openwit_control_leading") == 1) {
-                return name;
-            }
+    void awaitLeading(String controlNode) {
+        await().atMost(LIMIT)
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> node(controlNode).metric("openwit_control_leading") == 1);
+    }
+
+    /// Batches that the gateways have offered to an ingest node in vain, and then to another one.
+    long batchesWithoutAnswer() throws IOException, InterruptedException {
+        long batches = 0;
+        for (RunningNode gateway : of("gateway")) {
+            batches += Math.max(0, (long) gateway.metric("openwit_reroutes_total{reason=\"no_answer\"}"));
         }
-        return "";
+        return batches;
     }
 
     /// Restarts each node in turn as docs/cluster.md describes it.
     void restartAll() throws IOException, InterruptedException {
         for (String name : ROLES.keySet()) {
-            NodeProcess node = node(name);
+            RunningNode node = node(name);
             boolean drains = "ingest".equals(ROLES.get(name));
             if (drains) {
                 command(node, "drain");
                 await().atMost(LIMIT).until(() -> node.admin("/api/cluster").contains("\"state\" : \"drained\""));
             }
-            assertThat(node.terminate()).as(name).isZero();
+            node.stop();
             node.startAgain();
             if (drains) {
                 command(node, "undrain");
@@ -181,7 +224,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    private static void command(NodeProcess node, String what) throws IOException, InterruptedException {
+    private static void command(RunningNode node, String what) throws IOException, InterruptedException {
         URI uri = node.url("admin", "/api/cluster/" + what);
         var answer = Otlp.HTTP.send(
                 HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build(),
@@ -194,15 +237,15 @@ final class Cluster implements AutoCloseable {
     /// @return the data directory of storage
     Path finish() throws InterruptedException {
         of("ingest").forEach(node -> node.awaitDone("handoff", LIMIT));
-        for (NodeProcess node : new ArrayList<>(nodes.values()).reversed()) {
-            assertThat(node.terminate()).isZero();
+        for (RunningNode node : new ArrayList<>(nodes.values()).reversed()) {
+            node.stop();
         }
         return directory.resolve("s1");
     }
 
     @Override
     public void close() throws IOException {
-        nodes.values().forEach(NodeProcess::close);
+        new ArrayList<>(nodes.values()).reversed().forEach(RunningNode::close);
         toPostgres.close();
         postgres.close();
     }

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A whole cluster under a steady load, while its parts die and return, and while all of it is restarted.
 class ClusterTest {
-    private static final long POSTGRES_AWAY_SECONDS = 3;
-    private static final long PAUSE_SECONDS = 30;
+    private static final long POSTGRES_AWAY_SECONDS = Effort.of(1, 3);
+    private static final Duration PAUSE = Duration.ofSeconds(30);
     private static final Duration NETWORK_LIMIT = Duration.ofMinutes(10);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -25,33 +25,23 @@ class ClusterTest {
 
     @Test
     void everyAcknowledgedRowIsStoredWhateverDiesAndWhileAllNodesAreRestarted() throws Exception {
-        try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK)) {
+        try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK, "n2", "c1")) {
             ClusterEvents events = new ClusterEvents(cluster);
-            events.during("nothing", () -> Duration.ZERO);
-            events.during("an ingest node is killed and returns", () -> {
-                cluster.node("n2").kill();
-                Duration rerouted = cluster.awaitRouted(2);
-                cluster.node("n2").startAgain();
-                cluster.awaitRouted(3);
-                return rerouted;
+            events.unnoticed("nothing", () -> {});
+            events.withoutIngestNode("an ingest node is killed and returns",
+                    () -> cluster.process("n2").kill(), Duration.ZERO, () -> cluster.startAgain("n2"));
+            events.unnoticed("the leading control node is killed and returns", () -> {
+                cluster.letFirstLead();
+                cluster.process("c1").kill();
+                cluster.awaitLeading("c2");
+                cluster.startAgain("c1");
             });
-            events.during("the leading control node is killed and returns", () -> {
-                NodeProcess leader = cluster.node(cluster.awaitLeader());
-                leader.kill();
-                cluster.awaitLeader();
-                leader.startAgain();
-                return Duration.ZERO;
-            });
-            events.during("Postgres is killed and returns", () -> {
+            events.unnoticed("Postgres is killed and returns", () -> {
                 cluster.postgres.kill();
                 TimeUnit.SECONDS.sleep(POSTGRES_AWAY_SECONDS);
                 cluster.postgres.startAgain();
-                return Duration.ZERO;
             });
-            events.during("all nodes are restarted in turn", () -> {
-                cluster.restartAll();
-                return Duration.ZERO;
-            });
+            events.noticed("all nodes are restarted in turn", cluster::restartAll);
             events.check();
         }
     }
@@ -59,17 +49,11 @@ class ClusterTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void aNodeThatWasPausedTakesRowsAgain() throws Exception {
-        try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK)) {
+        try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK, "n2")) {
             ClusterEvents events = new ClusterEvents(cluster);
-            events.during("an ingest node is paused for 30 s", () -> {
-                long pid = cluster.node("n2").pid();
-                PostgresProcess.signal("STOP", pid);
-                Duration rerouted = cluster.awaitRouted(2);
-                TimeUnit.SECONDS.sleep(PAUSE_SECONDS - rerouted.toSeconds());
-                PostgresProcess.signal("CONT", pid);
-                cluster.awaitRouted(3);
-                return rerouted;
-            });
+            long pid = cluster.process("n2").pid();
+            events.withoutIngestNode("an ingest node is paused for 30 s",
+                    () -> PostgresProcess.signal("STOP", pid), PAUSE, () -> PostgresProcess.signal("CONT", pid));
             events.check();
         }
     }
@@ -85,7 +69,7 @@ class ClusterTest {
                             "ip", "netns", "exec", namespaces.hub(),
                             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                             "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
-                            "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
+                            "--enable-native-access=ALL-UNNAMED", "-Dopenwit.nightly=true", "-cp", System.getProperty("java.class.path"),
                             NetworkFaults.class.getName(), directory.toString(), namespaces.hub(), namespaces.far()))
                     .redirectErrorStream(true)
                     .redirectOutput(said.toFile())

@@ -35,7 +35,7 @@ class ControlNodeTest {
     }
 
     private Map<String, String> settings(String name, PostgresProcess postgres, String seeds) {
-        Map<String, String> settings = Shape.common(directory.resolve(name), name);
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
         settings.put("metastore.postgres.connection_string", postgres.connectionString());
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         settings.put("networking.gossip.seeds", seeds);
@@ -47,7 +47,7 @@ class ControlNodeTest {
         return settings;
     }
 
-    private Ended command(NodeProcess asked, String token, String... words) throws Exception {
+    private Ended command(RunningNode asked, String token, String... words) throws Exception {
         List<String> arguments = new ArrayList<>(List.of(words));
         arguments.addAll(List.of("--url", asked.url("admin", "").toString(), "--token", token));
         return Ended.openwit(directory, arguments.toArray(String[]::new));
@@ -63,15 +63,15 @@ class ControlNodeTest {
                 postgres.startAgain();
                 control.awaitReady();
                 String seeds = "[" + control.door("gossip") + "]";
-                try (NodeProcess node = NodeProcess.start(directory, "standalone", settings("n1", postgres, seeds));
-                        NodeProcess gateway = NodeProcess.start(directory, "gateway", settings("g1", postgres, seeds))) {
+                try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings("n1", postgres, seeds));
+                        NodeInJvm gateway = NodeInJvm.start(directory, "gateway", settings("g1", postgres, seeds))) {
                     undrainAfterTheDeathOf(control, node, gateway);
                 }
             }
         }
     }
 
-    private void undrainAfterTheDeathOf(NodeProcess control, NodeProcess node, NodeProcess gateway) throws Exception {
+    private void undrainAfterTheDeathOf(NodeProcess control, RunningNode node, RunningNode gateway) throws Exception {
         assertThat(command(control, tenantToken, "drain", "n1").errors()).contains("admin.token_file");
         assertThat(command(control, OPERATOR, "undrain", "n2").errors()).contains("no node n2 is known here");
         assertThat(command(control, OPERATOR, "drain", "n1").out()).contains("n1 is empty and may be stopped");

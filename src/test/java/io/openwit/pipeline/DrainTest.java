@@ -17,15 +17,15 @@ class DrainTest {
     @TempDir
     private Path directory;
 
-    private NodeProcess node(String role, String name, PostgresProcess postgres, String seeds) throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve(name), name);
+    private Map<String, String> settings(String name, PostgresProcess postgres, String seeds) {
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
         settings.put("metastore.postgres.connection_string", postgres.connectionString());
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         settings.put("networking.gossip.seeds", seeds);
-        return NodeProcess.start(directory, role, settings);
+        return settings;
     }
 
-    private Ended command(NodeProcess asked, String... words) throws Exception {
+    private Ended command(RunningNode asked, String... words) throws Exception {
         String[] arguments = new String[words.length + 2];
         System.arraycopy(words, 0, arguments, 0, words.length);
         arguments[words.length] = "--url";
@@ -33,15 +33,15 @@ class DrainTest {
         return Ended.openwit(directory, arguments);
     }
 
-    private static HttpResponse<?> post(NodeProcess node, int row) throws Exception {
+    private static HttpResponse<?> post(RunningNode node, int row) throws Exception {
         return Otlp.post(node, "logs", Otlp.logs("shop", row, 10));
     }
 
     @Test
     void aDrainSurvivesTheRestartOfAllNodesAndNeedsNeitherControlNodeNorPostgres() throws Exception {
         try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                NodeProcess control = node("control", "c1", postgres, "[]");
-                NodeProcess node = node("standalone", "n1", postgres, control.door("gossip"))) {
+                NodeProcess control = NodeProcess.start(directory, "control", settings("c1", postgres, "[]"));
+                NodeInJvm node = NodeInJvm.start(directory, "standalone", settings("n1", postgres, control.door("gossip")))) {
             assertThat(post(node, 0).statusCode()).isEqualTo(200);
             await().atMost(LIMIT).until(() -> control.admin("/api/cluster").contains("\"n1\""));
 
@@ -56,24 +56,29 @@ class DrainTest {
             assertThat(node.admin("/health/live")).contains("\"live\" : true");
 
             control.kill();
-            assertThat(node.terminate()).isZero();
+            node.stop();
             node.startAgain();
             assertThat(post(node, 10).statusCode()).isEqualTo(503);
             Ended undrain = command(node, "undrain");
             assertThat(undrain.out()).as(undrain.errors()).contains("n1 takes work again");
             await().atMost(LIMIT).until(() -> post(node, 10).statusCode() == 200);
 
-            control.startAgain();
-            postgres.kill();
-            assertThat(command(node, "drain").out()).contains("n1 is empty and may be stopped");
-            assertThat(post(node, 20).statusCode()).isEqualTo(503);
-            await().atMost(LIMIT).until(() -> control.admin("/health/ready").contains("control-without-postgres"));
-
-            postgres.startAgain();
-            await().atMost(LIMIT).untilAsserted(() -> {
-                assertThat(control.admin("/health/ready")).doesNotContain("control-without-postgres");
-                assertThat(control.admin("/api/cluster")).contains("\"state\" : \"drained\"");
-            });
+            try (NodeInJvm returned = control.startAgainInJvm()) {
+                drainWithoutPostgres(node, returned, postgres);
+            }
         }
+    }
+
+    private void drainWithoutPostgres(RunningNode node, RunningNode control, PostgresProcess postgres) throws Exception {
+        postgres.kill();
+        assertThat(command(node, "drain").out()).contains("n1 is empty and may be stopped");
+        assertThat(post(node, 20).statusCode()).isEqualTo(503);
+        await().atMost(LIMIT).until(() -> control.admin("/health/ready").contains("control-without-postgres"));
+
+        postgres.startAgain();
+        await().atMost(LIMIT).untilAsserted(() -> {
+            assertThat(control.admin("/health/ready")).doesNotContain("control-without-postgres");
+            assertThat(control.admin("/api/cluster")).contains("\"state\" : \"drained\"");
+        });
     }
 }

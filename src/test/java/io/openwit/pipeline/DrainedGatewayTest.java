@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.source.kafka.KafkaBroker;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,21 +16,22 @@ import org.junit.jupiter.api.io.TempDir;
 /// A gateway that belongs to no cluster is emptied and taken back.
 class DrainedGatewayTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final String GROUP = "drained-gateway";
     private static final String TOPIC = "otlp_logs_default";
 
     @Test
     void itLeavesTheKafkaGroupAndGoesOnAnsweringItsClients(@TempDir Path directory) throws Exception {
-        Path brokerDirectory = Files.createDirectories(directory.resolve("broker"));
-        try (KafkaBroker broker = new KafkaBroker(brokerDirectory);
-                NodeProcess node = NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("n1"), "n1"));
+        try (KafkaBroker broker = KafkaBroker.shared();
+                NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("n1"), "n1"));
                 KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             broker.create(TOPIC, 1);
-            Map<String, String> settings = Shape.common(directory.resolve("g1"), "g1");
+            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("g1"), "g1");
             settings.put("gateway.ingest_nodes", "[" + node.door("bulk") + "]");
             settings.put("ingestion.sources.kafka.enabled", "true");
             settings.put("ingestion.kafka.brokers", broker.address());
+            settings.put("ingestion.kafka.group_id", GROUP);
             settings.put("ingestion.kafka.topics", "[{pattern: \"otlp_{signal}_{tenant}\"}]");
-            try (NodeProcess gateway = NodeProcess.start(directory, "gateway", settings)) {
+            try (NodeInJvm gateway = NodeInJvm.start(directory, "gateway", settings)) {
                 send(producer, 0);
                 await().atMost(LIMIT).until(() -> gateway.metric("openwit_kafka_records_total") == 1);
 
@@ -55,15 +55,15 @@ class DrainedGatewayTest {
 
     private static int members(KafkaBroker broker) throws Exception {
         return broker.admin()
-                .describeConsumerGroups(List.of("openwit"))
+                .describeConsumerGroups(List.of(GROUP))
                 .all()
                 .get()
-                .get("openwit")
+                .get(GROUP)
                 .members()
                 .size();
     }
 
-    private static String command(Path directory, NodeProcess gateway, String name) throws Exception {
+    private static String command(Path directory, RunningNode gateway, String name) throws Exception {
         Ended ended = Ended.openwit(directory, name, "--url", gateway.url("admin", "").toString());
         return ended.out() + ended.errors();
     }

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.guards.Effort;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,10 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `kill -9` under load: every acknowledged row is in storage, exactly once.
 class KillTest {
-    private static final int KILLS = 3;
+    private static final int KILLS = Effort.of(1, 3);
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    /// Accepted rows of all signals together, before each kill and after the last one.
+    private static final int ROWS = Effort.of(3_000, 10_000);
 
     @Test
-    void everyAcknowledgedRowIsStoredOnceAfterThreeKills(@TempDir Path directory) throws Exception {
+    void everyAcknowledgedRowIsStoredOnceAfterKills(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
         Random random = new Random(seed);
         Map<String, String> settings = Shape.withEmbeddedPostgres(directory.resolve("data"), "n1");
@@ -35,12 +39,12 @@ class KillTest {
         Process load = load(directory, node, report);
         try {
             for (int kill = 0; kill < KILLS; kill++) {
-                TimeUnit.MILLISECONDS.sleep(2000 + random.nextInt(1500));
+                awaitAccepted(node, ROWS + random.nextInt(ROWS * 3 / 4));
                 assertThat(load.isAlive()).as("load still runs when the node is killed").isTrue();
                 node.kill();
                 node.startAgain();
             }
-            TimeUnit.SECONDS.sleep(2);
+            awaitAccepted(node, ROWS);
             // On SIGTERM the load generator sends no new requests, waits for open ones, and prints its report.
             load.destroy();
             assertThat(load.waitFor(90, TimeUnit.SECONDS)).as("load ends, seed " + seed).isTrue();
@@ -60,13 +64,18 @@ class KillTest {
         }
     }
 
+    /// Waits until the node has accepted this many rows since its start.
+    private static void awaitAccepted(NodeProcess node, int rows) {
+        await().atMost(LIMIT).until(() -> node.metric("openwit_rows_accepted_total") >= rows);
+    }
+
     private static Process load(Path directory, NodeProcess node, Path report) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("load", "--target", node.url("http", "").toString()));
         for (String signal : new String[] {"logs", "traces", "metrics"}) {
             arguments.addAll(List.of("--signal", signal));
         }
         arguments.addAll(List.of("--protocol", "http", "--rows-per-request", "50", "--connections", "6"));
-        arguments.addAll(List.of("--rate", "5000", "--duration", "120s", "--duplicates", "0.05"));
+        arguments.addAll(List.of("--rate", Integer.toString(ROWS / 2), "--duration", "3600s", "--duplicates", "0.05"));
         arguments.addAll(List.of("--out", report.toString()));
         Process load = NodeProcess.launch(arguments, directory.resolve("load.log"));
         Thread.ofVirtual().start(() -> drain(load, directory.resolve("load.out")));
@@ -91,7 +100,7 @@ class KillTest {
         assertThat(acknowledged).hasSizeGreaterThan(1000);
         String mine = "from " + signal + " where attributes['load.run'] = '" + run + "'";
 
-        await().atMost(Duration.ofSeconds(60)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
+        await().atMost(LIMIT).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
             Set<Long> missing = new TreeSet<>(acknowledged);
             for (JsonNode row : sql.rows("select distinct attributes['load.seq']::bigint as seq " + mine)) {
                 missing.remove(row.get("seq").asLong());
@@ -105,10 +114,8 @@ class KillTest {
 
     /// Runs `wal verify` or `archive verify` on the data directory of the running node.
     private static String verify(String which, Path directory) throws Exception {
-        Process verify = NodeProcess.launch(
-                List.of(which, "verify", directory.resolve("data").toString()), directory.resolve("verify.log"));
-        String out = new String(verify.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(verify.waitFor()).as(out).isZero();
-        return out;
+        Ended verify = Ended.openwit(directory, which, "verify", directory.resolve("data").toString());
+        assertThat(verify.code()).as(verify.out() + verify.errors()).isZero();
+        return verify.out();
     }
 }

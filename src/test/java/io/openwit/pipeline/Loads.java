@@ -20,6 +20,8 @@ import java.util.concurrent.Executors;
 /// Load generators that send unanswered requests again, as OTLP clients do, and record for each row whether it was
 /// acknowledged.
 public final class Loads implements AutoCloseable {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
     private final Random random;
     private final ExecutorService lanes = Executors.newVirtualThreadPerTaskExecutor();
     private final List<LoadRun> runs = new ArrayList<>();
@@ -45,7 +47,7 @@ public final class Loads implements AutoCloseable {
 
     /// Waits until all runs together have this many acknowledged rows.
     void awaitAcknowledged(long rows) {
-        await().atMost(Duration.ofSeconds(60))
+        await().atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(10))
                 .until(() -> counts().rowsAcknowledged() >= rows);
     }
@@ -54,7 +56,7 @@ public final class Loads implements AutoCloseable {
     void finish() throws InterruptedException {
         runs.forEach(LoadRun::stop);
         for (LoadRun run : runs) {
-            if (!run.await(Duration.ofSeconds(60))) {
+            if (!run.await(LIMIT)) {
                 throw new IllegalStateException("requests are without an answer:\n" + run.report().text());
             }
         }

@@ -33,7 +33,7 @@ class LostNodeTest {
         Path data = directory.resolve("data");
         Map<String, String> settings = Shape.withEmbeddedPostgres(data, "n1");
         try (NodeProcess storage =
-                NodeProcess.start(directory, "storage", Shape.common(directory.resolve("storage"), "s1"))) {
+                NodeProcess.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"))) {
             String endpoint = "grpc://" + storage.door("flight");
             settings.put("handoff.flight.endpoint", endpoint);
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
@@ -47,29 +47,35 @@ class LostNodeTest {
                 assertThat(beside.errorLines()).singleElement().asString().contains("is running");
                 node.kill();
             }
-            Path damaged = copy(data.resolve("wal"), directory.resolve("damaged"));
-            damageRowsOf(damaged, STORED + 1);
-            Path whole = copy(data.resolve("wal"), directory.resolve("whole"));
-            storage.startAgain();
-            assertStored(storage, STORED * ROWS);
-
-            Ended rest = replay(damaged, endpoint);
-            assertThat(rest.code()).as(rest.errors() + rest.out()).isEqualTo(1);
-            assertThat(rest.errorLines()).singleElement().asString().contains(ROWS + " rows lost");
-            assertStored(storage, (REQUESTS - 1) * ROWS);
-
-            for (int run = 1; run <= 2; run++) {
-                Ended all = replay(whole, endpoint);
-                assertThat(all.code()).as(all.errors() + all.out()).isZero();
-                assertThat(all.out()).contains((REQUESTS - STORED) * ROWS + " rows");
-                assertStored(storage, REQUESTS * ROWS);
+            try (NodeInJvm returned = storage.startAgainInJvm()) {
+                replayCopies(data, returned, settings);
             }
+        }
+    }
 
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
-                post(node, REQUESTS, REQUESTS + 1);
-                node.awaitDone("handoff", Duration.ofSeconds(60));
-                assertStored(storage, (REQUESTS + 1) * ROWS);
-            }
+    private void replayCopies(Path data, RunningNode storage, Map<String, String> settings) throws Exception {
+        String endpoint = "grpc://" + storage.door("flight");
+        Path damaged = copy(data.resolve("wal"), directory.resolve("damaged"));
+        damageRowsOf(damaged, STORED + 1);
+        Path whole = copy(data.resolve("wal"), directory.resolve("whole"));
+        assertStored(storage, STORED * ROWS);
+
+        Ended rest = replay(damaged, endpoint);
+        assertThat(rest.code()).as(rest.errors() + rest.out()).isEqualTo(1);
+        assertThat(rest.errorLines()).singleElement().asString().contains(ROWS + " rows lost");
+        assertStored(storage, (REQUESTS - 1) * ROWS);
+
+        for (int run = 1; run <= 2; run++) {
+            Ended all = replay(whole, endpoint);
+            assertThat(all.code()).as(all.errors() + all.out()).isZero();
+            assertThat(all.out()).contains((REQUESTS - STORED) * ROWS + " rows");
+            assertStored(storage, REQUESTS * ROWS);
+        }
+
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+            post(node, REQUESTS, REQUESTS + 1);
+            node.awaitDone("handoff", Duration.ofSeconds(60));
+            assertStored(storage, (REQUESTS + 1) * ROWS);
         }
     }
 
@@ -77,14 +83,14 @@ class LostNodeTest {
         return Ended.openwit(directory, "wal", "replay", wal.toString(), "--endpoint", endpoint);
     }
 
-    private static void post(NodeProcess node, int from, int to) throws Exception {
+    private static void post(RunningNode node, int from, int to) throws Exception {
         for (int request = from; request < to; request++) {
             byte[] rows = Otlp.logs("shop", request * ROWS, ROWS);
             assertThat(Otlp.post(node, "logs", rows).statusCode()).isEqualTo(200);
         }
     }
 
-    private static void assertStored(NodeProcess storage, int rows) throws Exception {
+    private static void assertStored(RunningNode storage, int rows) throws Exception {
         Sql sql = Sql.of(storage);
         assertThat(sql.number("select count(*) from logs")).isEqualTo(rows);
         assertThat(sql.number("select count(distinct attributes['n']) from logs")).isEqualTo(rows);

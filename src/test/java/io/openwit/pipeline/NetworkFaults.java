@@ -7,12 +7,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /// A cluster in a network namespace, with one ingest node in another one, whose cable fails for a while in three ways.
 /// [ClusterTest] runs this program, because a JVM cannot move to another namespace.
 final class NetworkFaults {
-    private static final long SECONDS = 20;
+    private static final Duration AWAY = Duration.ofSeconds(20);
 
     private NetworkFaults() {}
 
@@ -26,28 +25,17 @@ final class NetworkFaults {
         Namespaces network = new Namespaces(arguments[1], arguments[2]);
         Place far = new Place(Namespaces.FAR_ADDRESS, List.of("ip", "netns", "exec", network.far()));
         try (Cluster cluster = new Cluster(
-                Path.of(arguments[0]), new Site(Namespaces.HUB_ADDRESS, Map.of("n3", far)))) {
+                Path.of(arguments[0]), new Site(Namespaces.HUB_ADDRESS, Map.of("n3", far)), "n3")) {
             ClusterEvents events = new ClusterEvents(cluster);
-            fail(events, cluster, "the link of an ingest node is down for 20 s", on -> network.link(!on));
-            fail(events, cluster, "packets to an ingest node are lost for 20 s", network::loseToFar);
-            fail(events, cluster, "packets from an ingest node are lost for 20 s", network::loseFromFar);
+            fail(events, "the link of an ingest node is down for 20 s", on -> network.link(!on));
+            fail(events, "packets to an ingest node are lost for 20 s", network::loseToFar);
+            fail(events, "packets from an ingest node are lost for 20 s", network::loseFromFar);
             events.check();
         }
         System.exit(0); // threads of libraries may go on
     }
 
-    private static void fail(ClusterEvents events, Cluster cluster, String name, Fault fault) throws Exception {
-        events.during(name, () -> {
-            Duration rerouted;
-            fault.set(true);
-            try {
-                rerouted = cluster.awaitRouted(2);
-                TimeUnit.SECONDS.sleep(SECONDS - rerouted.toSeconds());
-            } finally {
-                fault.set(false);
-            }
-            cluster.awaitRouted(3);
-            return rerouted;
-        });
+    private static void fail(ClusterEvents events, String name, Fault fault) throws Exception {
+        events.withoutIngestNode(name, () -> fault.set(true), AWAY, () -> fault.set(false));
     }
 }

@@ -108,6 +108,12 @@ public final class NodeProcess extends RunningNode implements Killable {
         awaitReady();
     }
 
+    /// Starts the node after its end with the same addresses, but in the test's JVM, where it cannot be killed again.
+    NodeInJvm startAgainInJvm() throws IOException {
+        keepAddresses();
+        return NodeInJvm.start(log.getParent(), role, settings);
+    }
+
     /// Starts the program with these arguments; its standard error goes to `log`.
     static Process launch(List<String> arguments, Path log) throws IOException {
         return launch(How.plain(), arguments, log);

@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.openwit.guards.Effort;
 import io.openwit.metastore.BatchFinder;
 import io.openwit.metastore.BatchInfo.State;
 import io.openwit.metastore.BatchSearch;
 import io.openwit.metastore.EmbeddedPostgresServerTest;
 import io.openwit.metastore.MetadataDatabase;
 import java.io.IOException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -32,7 +31,7 @@ class PostgresFaultsTest {
     private static final int MAX_BATCHES = 100_000;
 
     /// Number of requests during a fault.
-    private static final int DURING_FAULT = 100;
+    private static final int DURING_FAULT = Effort.of(30, 100);
 
     @TempDir
     Path directory;
@@ -40,7 +39,7 @@ class PostgresFaultsTest {
     @Test
     void acknowledgementsGoOnAndEachBatchGetsItsRow() throws Exception {
         try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"))) {
-            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
             settings.put("metastore.postgres.connection_string", postgres.connectionString());
             settings.put("shutdown.timeout_ms", "500");
             Path snapshot = directory.resolve("snapshot");
@@ -73,7 +72,7 @@ class PostgresFaultsTest {
                 int before = batches(node).size();
                 PostgresProcess.signal("STOP", node.pid());
                 settings.put("node.data_dir", directory.resolve("elsewhere").toString());
-                try (NodeProcess successor = NodeProcess.start(directory, "standalone", settings)) {
+                try (NodeInJvm successor = NodeInJvm.start(directory, "standalone", settings)) {
                     assertThat(Otlp.post(successor, "logs", Otlp.logs("shop", 0, 1)).statusCode()).isEqualTo(200);
                     awaitRows(postgres, known -> assertThat(known).containsAll(batches(successor)).hasSizeGreaterThan(before));
                     PostgresProcess.signal("CONT", node.pid());
@@ -132,7 +131,7 @@ class PostgresFaultsTest {
         }
     }
 
-    private static List<String> batches(NodeProcess node) throws Exception {
+    private static List<String> batches(RunningNode node) throws Exception {
         List<String> stored = new ArrayList<>();
         for (JsonNode row : Sql.of(node).rows("select distinct batch_id from logs")) {
             stored.add(row.get("batch_id").asText());
@@ -140,12 +139,8 @@ class PostgresFaultsTest {
         return stored;
     }
 
-    private static String ready(NodeProcess node) throws IOException, InterruptedException {
-        return Otlp.HTTP
-                .send(
-                        HttpRequest.newBuilder(node.url("admin", "/health/ready")).build(),
-                        HttpResponse.BodyHandlers.ofString())
-                .body();
+    private static String ready(RunningNode node) throws IOException, InterruptedException {
+        return node.admin("/health/ready");
     }
 
     private static void makeNewer(PostgresProcess postgres) throws Exception {
@@ -159,6 +154,6 @@ class PostgresFaultsTest {
     private Ended run(Map<String, String> settings) throws Exception {
         List<String> arguments = new ArrayList<>(List.of("run"));
         settings.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
-        return Ended.openwit(directory, arguments.toArray(String[]::new));
+        return Ended.process(directory, arguments.toArray(String[]::new));
     }
 }

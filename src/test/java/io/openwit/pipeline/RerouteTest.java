@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
 import io.openwit.load.LoadOptions;
+import io.openwit.metastore.SharedPostgres;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;
@@ -29,23 +30,22 @@ class RerouteTest {
 
     private final List<NodeProcess> ingest = new ArrayList<>();
 
-    /// Every `mvn verify` has the same with more nodes: [ClusterTest].
+    /// In every build, [ClusterTest] kills an ingest node and stops the others in order.
     @Test
     @Tag(Effort.NIGHTLY)
     void rowsGoPastNodesThatAreLostAndAreStoredOnce() throws Exception {
         long seed = System.nanoTime();
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0)
                 .withSql(256L << 20, 1, LIMIT.multipliedBy(5), 10_000_000);
-        try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                RunningStorage storage = RunningStorage.start(config);
+        try (RunningStorage storage = RunningStorage.start(config);
                 Loads loads = new Loads(new Random(seed))) {
             for (int i = 1; i <= 3; i++) {
                 Map<String, String> settings = member("n" + i);
-                settings.put("metastore.postgres.connection_string", postgres.connectionString());
+                settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(directory));
                 settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.node.port());
                 ingest.add(NodeProcess.start(directory, "ingest", settings));
             }
-            try (NodeProcess gateway = NodeProcess.start(directory, "gateway", member("g1"))) {
+            try (NodeInJvm gateway = NodeInJvm.start(directory, "gateway", member("g1"))) {
                 awaitRouted(gateway, 3);
                 loads.start(LoadOptions.to("http://" + gateway.door("http"), LoadOptions.Protocol.HTTP)
                         .rowsPerRequest(10)
@@ -92,7 +92,7 @@ class RerouteTest {
     }
 
     private Map<String, String> member(String node) {
-        Map<String, String> settings = Shape.common(directory.resolve(node), node);
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(node), node);
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         if (!ingest.isEmpty()) {
             settings.put("networking.gossip.seeds", ingest.getFirst().door("gossip"));
@@ -103,7 +103,7 @@ class RerouteTest {
     /// Waits until the gateway sends new rows to this many nodes.
     ///
     /// @return how long that took, in milliseconds
-    private static long awaitRouted(NodeProcess gateway, int nodes) {
+    private static long awaitRouted(RunningNode gateway, int nodes) {
         long start = System.nanoTime();
         await().atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(50))

@@ -18,7 +18,7 @@ class SecondNodeTest {
 
     @Test
     void aSecondProcessStartsOnlyWhenTheFirstDoesNotAnswer() throws Exception {
-        try (NodeProcess seed = NodeProcess.start(directory, "storage", settings("seed", "s1", ""));
+        try (NodeInJvm seed = NodeInJvm.start(directory, "storage", settings("seed", "s1", ""));
                 NodeProcess first =
                         NodeProcess.start(directory, "storage", settings("first", "s2", seed.door("gossip")))) {
             Map<String, String> second = settings("second", "s2", seed.door("gossip"));
@@ -33,14 +33,14 @@ class SecondNodeTest {
 
             // The seed still takes the first process for alive.
             first.kill();
-            try (NodeProcess taking = NodeProcess.start(directory, "storage", second)) {
-                assertThat(taking.isAlive()).isTrue();
+            try (NodeInJvm taking = NodeInJvm.start(directory, "storage", second)) {
+                assertThat(taking.admin("/health/live")).contains("\"live\" : true");
             }
         }
     }
 
     private Map<String, String> settings(String data, String node, String seeds) throws IOException {
-        Map<String, String> settings = Shape.common(directory.resolve(data), node);
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(data), node);
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         if (!seeds.isEmpty()) {
             settings.put("networking.gossip.seeds", "[" + seeds + "]");

@@ -1,7 +1,9 @@
 package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.load.LoadCounts;
@@ -25,16 +27,16 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Load arrives over gRPC and HTTP, a tenth of it twice. Each part is killed in turn, and the connection between ingest
-/// node and storage is cut while data or answers are on it. This takes half an hour with `-Pdeep`. Every build kills
-/// each part once.
+/// node and storage is cut while data or answers are on it. This takes half an hour with `-Pdeep`. A nightly run
+/// kills each part once, and a build kills the gateway, and then ingest node and storage together.
 class SoakTest {
     private static final Duration LENGTH = Duration.ofSeconds(Integer.getInteger("openwit.soak.seconds", 8));
     private static final Duration LONGEST_BETWEEN_KILLS = Duration.ofSeconds(20);
 
     /// Twice the length of the load, because storage can be slower than the node on a busy machine.
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(60).plus(LENGTH);
+    private static final Duration DRAIN_LIMIT = Duration.ofMinutes(2).plus(LENGTH);
 
-    private static final double ROWS_PER_SECOND = 10_000;
+    private static final double ROWS_PER_SECOND = Effort.of(1_000, 10_000);
     private static final long MIB = 1L << 20;
 
     /// Average time between two cuts. Before a cut, the proxy drops data or answers for about [#LOSING_MILLIS].
@@ -153,7 +155,10 @@ class SoakTest {
             long dropped;
             int cuts;
             try (Cuts cutting = new Cuts(toStorage, new Random(seed))) {
-                dropped = killInTurn(parts, loads, nodes.gateway());
+                dropped = killInTurn(victims(parts), loads, nodes.gateway());
+                long repeated = loads.counts().duplicateRequests();
+                await().atMost(DRAIN_LIMIT)
+                        .until(() -> cutting.count.get() > 0 && loads.counts().duplicateRequests() > repeated);
                 cuts = cutting.count.get();
             }
             loads.finish();
@@ -164,7 +169,6 @@ class SoakTest {
             for (Part part : parts) {
                 part.lookAtMemory();
             }
-            assertThat(cuts).isPositive();
             assertThat(nodes.storage().admin("/health/ready")).doesNotContain("storage-set-back");
             assertThat(nodes.gateway().terminate()).isZero();
             assertThat(nodes.ingest().terminate()).isZero();
@@ -182,11 +186,17 @@ class SoakTest {
         }
     }
 
+    /// Other tests of a build kill an ingest node, storage or Postgres alone.
+    private static List<Part> victims(List<Part> parts) {
+        return Effort.isNightly() ? parts : List.of(parts.getFirst(), parts.getLast());
+    }
+
     private static LoadOptions.Builder half(NodeProcess gateway, Protocol protocol) {
         String door = protocol.label();
         return LoadOptions.to(door + "://" + gateway.door(door), protocol)
                 .rowsPerRequest(100)
                 .rowsPerSecond(ROWS_PER_SECOND / 2)
+                .grace(DRAIN_LIMIT)
                 .duplicates(0.1);
     }
 
@@ -200,6 +210,7 @@ class SoakTest {
         long began = System.nanoTime();
         try (Stalls stalls = new Stalls(loads)) {
             for (int kill = 0; kill < LENGTH.dividedBy(between); kill++) {
+                loads.awaitAcknowledged(loads.counts().rowsAcknowledged() + 1_000);
                 Part part = parts.get(kill % parts.size());
                 part.lookAtMemory();
                 if (part.process == gateway) {

@@ -24,11 +24,9 @@ class StartEpochTest {
     /// For example a second `openwit run` in another working directory.
     @Test
     void aStartThatFailsDoesNotReplaceTheNodeThatWorks() throws Exception {
-        try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                RunningStorage storage = RunningStorage.start(storage())) {
-            Map<String, String> settings = settings("first", storage);
-            settings.put("metastore.postgres.connection_string", postgres.connectionString());
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+        try (RunningStorage storage = RunningStorage.start(storage())) {
+            Map<String, String> settings = sendingTo(storage, Shape.common(directory.resolve("first"), "n1"));
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, "before");
                 node.awaitDone("metastore", LIMIT);
 
@@ -56,9 +54,9 @@ class StartEpochTest {
         Files.createDirectories(config.dir());
         Files.writeString(config.dir().resolve("started"), "openwit senders 1\nn1 " + ahead + "\n");
         try (RunningStorage storage = RunningStorage.start(config)) {
-            Map<String, String> settings = settings("data", storage);
+            Map<String, String> settings = sendingTo(storage, Shape.withEmbeddedPostgres(directory.resolve("data"), "n1"));
             settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
-            try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, "new");
                 await().atMost(LIMIT).until(() -> Account.count(storage, "logs") == ROWS);
                 assertThat(node.admin("/health/ready")).doesNotContain("stale-sender", "replaced");
@@ -70,13 +68,12 @@ class StartEpochTest {
         return StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
     }
 
-    private Map<String, String> settings(String data, RunningStorage storage) {
-        Map<String, String> settings = Shape.common(directory.resolve(data), "n1");
+    private static Map<String, String> sendingTo(RunningStorage storage, Map<String, String> settings) {
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storage.node.port());
         return settings;
     }
 
-    private static void post(NodeProcess node, String service) throws Exception {
+    private static void post(RunningNode node, String service) throws Exception {
         assertThat(Otlp.post(node, "logs", Otlp.logs(service, 0, ROWS)).statusCode()).as(service).isEqualTo(200);
     }
 }

@@ -1,9 +1,11 @@
 package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadOptions;
+import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,24 +20,26 @@ import org.junit.jupiter.api.io.TempDir;
 /// Storage is killed under load and stays away. Rows are still acknowledged, the node's memory does not grow, and all
 /// rows arrive when storage is back.
 class StorageAwayTest {
-    private static final boolean DEEP = Integer.getInteger("openwit.faults.scale", 1) > 1;
-    private static final Duration AWAY = DEEP ? Duration.ofMinutes(10) : Duration.ofSeconds(15);
+    /// Rows after which the node's buffers have their full size. They are sent before the kill, and again after it.
+    private static final int SETTLING_ROWS = Effort.of(25_000, 100_000);
 
-    /// Target rate; a slow machine may not reach it.
-    private static final int ROWS_PER_SECOND = DEEP ? 200_000 : 50_000;
+    /// Rows between the two measurements of memory.
+    private static final int BACKLOG_ROWS = Effort.faults(150_000, 750_000);
 
-    /// Time until the node has noticed the failure and its buffers are full.
-    private static final Duration SETTLING = Duration.ofSeconds(5);
+    private static final Duration LIMIT = Duration.ofMinutes(Effort.faults(3, 5));
 
-    private static final Duration DRAIN_LIMIT = AWAY.multipliedBy(6);
+    /// Memory may grow by half of the backlog, and never by more than this.
     private static final long FLAT_BYTES = 64L << 20;
 
     /// The JVM touches the whole heap at the start, so any later growth of resident memory is outside the heap.
     private static final List<String> WHOLE_HEAP = List.of("-Xms512m", "-XX:+AlwaysPreTouch");
 
-    private record Memory(long residentBytes, long liveHeapBytes) {
+    private record Memory(long residentBytes, long liveHeapBytes, long walBytes) {
         static Memory of(NodeProcess node) throws IOException, InterruptedException {
-            return new Memory(node.residentBytes(), node.liveHeapBytes());
+            // Resident memory comes last, because the first of the other two measurements loads code into the node.
+            long walBytes = (long) node.metric("openwit_wal_bytes_written_total");
+            long liveHeapBytes = node.liveHeapBytes();
+            return new Memory(node.residentBytes(), liveHeapBytes, walBytes);
         }
 
         /// Describes the change of memory for the report.
@@ -50,55 +53,61 @@ class StorageAwayTest {
     @Timeout(2 * 60 * 60)
     void acknowledgementsGoOnMemoryStaysFlatAndEverythingArrives(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
-        try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                NodeProcess storage =
-                        NodeProcess.start(directory, "storage", Shape.common(directory.resolve("storage"), "s1"));
+        try (NodeProcess storage = NodeProcess.start(
+                        directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
+                NodeProcess node = NodeProcess.launch(
+                        NodeProcess.How.plain().with(WHOLE_HEAP), directory, "standalone", settings(directory, storage));
                 Loads loads = new Loads(new Random(seed))) {
-            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
-            settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
-            settings.put("metastore.postgres.connection_string", postgres.connectionString());
-            // A small window, so that it is full before storage is killed. Whole requests are remembered for longer.
-            settings.put("processing.dedup.max_entries", "65536");
-            try (NodeProcess node = NodeProcess.launch(
-                    NodeProcess.How.plain().with(WHOLE_HEAP), directory, "standalone", settings)) {
-                node.awaitReady();
-                loads.start(LoadOptions.to(node.url("http", "").toString(), LoadOptions.Protocol.HTTP)
-                        .signals(Signal.LOGS)
-                        .rowsPerRequest(500)
-                        .connections(16)
-                        .rowsPerSecond(ROWS_PER_SECOND));
-                loads.awaitAcknowledged(200_000);
-                goAndReturn(storage, node, loads);
-                assertThat(node.terminate()).isZero();
+            node.awaitReady();
+            LoadRun load = loads.start(LoadOptions.to(node.url("http", "").toString(), LoadOptions.Protocol.HTTP)
+                    .signals(Signal.LOGS)
+                    .rowsPerRequest(500)
+                    .connections(Effort.of(4, 16)));
+            acknowledge(load, SETTLING_ROWS);
+            storage.kill();
+            Memory early = memoryAfter(SETTLING_ROWS, load, node);
+            Memory late = memoryAfter(BACKLOG_ROWS, load, node);
+            loads.finish();
+
+            long backlog = late.walBytes - early.walBytes;
+            System.out.printf("faults: storage away for %,d rows, %d MiB in the WAL: %s%n",
+                    BACKLOG_ROWS, backlog >> 20, early.to(late));
+            long flat = Math.min(backlog / 2, FLAT_BYTES);
+            assertThat(late.liveHeapBytes - early.liveHeapBytes).as("growth of the live heap").isLessThan(flat);
+            assertThat(late.residentBytes - early.residentBytes).as("growth of resident memory").isLessThan(flat);
+
+            try (NodeInJvm returned = storage.startAgainInJvm()) {
+                node.awaitDone("handoff", LIMIT);
+                node.stop();
             }
-            assertThat(storage.terminate()).isZero();
             Account account = loads.account(directory.resolve("storage"));
             assertThat(account.lost()).as("lost, seed " + seed).isZero();
             assertThat(account.twice()).as("stored twice, seed " + seed).isZero();
         }
     }
 
-    private static void goAndReturn(NodeProcess storage, NodeProcess node, Loads loads) throws Exception {
-        storage.kill();
-        long gone = System.nanoTime();
-        long before = loads.counts().rowsAcknowledged();
-        TimeUnit.MILLISECONDS.sleep(SETTLING.toMillis());
-        Memory early = Memory.of(node);
-        TimeUnit.NANOSECONDS.sleep(AWAY.toNanos() - (System.nanoTime() - gone));
-        Memory late = Memory.of(node);
-        loads.finish();
-        long rows = loads.counts().rowsAcknowledged() - before;
-        double away = (System.nanoTime() - gone) / 1e9;
+    /// Small limits, so that the buffers are full early. Whole requests are remembered for longer than rows.
+    private static Map<String, String> settings(Path directory, NodeProcess storage) {
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        settings.put("handoff.flight.max_in_flight_bytes", "1MiB");
+        settings.put("processing.wal.segment_bytes", "4MiB");
+        settings.put("ingestion.batching.batch_bytes", "512KiB");
+        settings.put("processing.dedup.max_entries", "16384");
+        return settings;
+    }
 
-        storage.startAgain();
-        long back = System.nanoTime();
-        node.awaitDone("handoff", DRAIN_LIMIT);
-        double draining = (System.nanoTime() - back) / 1e9;
+    /// Measures while no request is in flight.
+    private static Memory memoryAfter(int rows, LoadRun load, NodeProcess node) throws Exception {
+        load.hold(false);
+        acknowledge(load, rows);
+        load.hold(true);
+        await().atMost(LIMIT).until(() -> load.progress().counts().requestsUnacknowledged() == 0);
+        return Memory.of(node);
+    }
 
-        System.out.printf("faults: storage away for %.0f s: %,d rows acknowledged, %,.0f a second; drained at %,.0f a second; %s%n",
-                away, rows, rows / away, rows / draining, early.to(late));
-        assertThat(rows).as("acknowledged while storage was away").isGreaterThan(10_000);
-        assertThat(late.residentBytes).isCloseTo(early.residentBytes, within(FLAT_BYTES));
-        assertThat(late.liveHeapBytes).isCloseTo(early.liveHeapBytes, within(FLAT_BYTES));
+    private static void acknowledge(LoadRun load, int rows) {
+        long before = load.progress().counts().rowsAcknowledged();
+        await().atMost(LIMIT).until(() -> load.progress().counts().rowsAcknowledged() >= before + rows);
     }
 }

@@ -28,10 +28,9 @@ class StorageKilledTest {
 
     @Test
     void whatWasWrittenAndNeverAnsweredIsStoredOnce(@TempDir Path directory) throws Exception {
-        Map<String, String> settings = Shape.common(directory.resolve("storage"), "s1");
-        NodeProcess storage = NodeProcess.start(directory, "storage", settings);
-        settings.put("storage_node.flight.bind_addr", storage.door("flight"));
-        try (CutProxy proxy = new CutProxy(storage.port("flight"))) {
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("storage"), "s1");
+        try (NodeProcess storage = NodeProcess.start(directory, "storage", settings);
+                CutProxy proxy = new CutProxy(storage.port("flight"))) {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port()));
             List<BatchId> answered = new ArrayList<>();
             try (Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
@@ -48,19 +47,17 @@ class StorageKilledTest {
                 storage.kill();
             }
             proxy.endConnections();
-            storage = NodeProcess.start(directory, "storage", settings);
 
             answered.clear();
-            try (Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
+            try (NodeInJvm returned = storage.startAgainInJvm();
+                    Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
                 sender.listen(answered::add, refused -> {});
                 send(sender, 0, BATCHES);
                 sender.awaitAnswers();
-            }
 
-            assertThat(answered).hasSize(BATCHES);
-            assertThat(Sql.of(storage).number("select count(*) from logs")).isEqualTo(2 * BATCHES);
-        } finally {
-            storage.close();
+                assertThat(answered).hasSize(BATCHES);
+                assertThat(Sql.of(returned).number("select count(*) from logs")).isEqualTo(2 * BATCHES);
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.load.LoadRun;
@@ -16,18 +17,44 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One tenant sends more than a whole node can take, and another one sends at a steady rate. No quota is set.
 class TenantsTest {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int ROWS_PER_SECOND = 1_000;
     private static final Duration TIME = Duration.ofSeconds(6);
 
     /// `bench tenants` measures the tenth that a flood may cost. This test also runs on machines with other work.
     private static final double LEFT = 0.8;
 
+    /// The requests of both tenants have the same size, so without fair shares both would be refused equally often.
     @Test
+    void onlyTheFloodIsThrottled(@TempDir Path directory) throws Exception {
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        settings.put("processing.buffer.max_size_bytes", "1MiB");
+        settings.put("ingestion.grpc.max_message_size", "1MiB");
+        settings.put("ingestion.http.max_payload_size_mb", "1");
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings);
+                Loads loads = new Loads(new Random(Effort.SEED))) {
+            LoadRun steady = loads.start(load(node, "steady").rowsPerRequest(400).connections(1));
+            awaitRows(steady, 1);
+
+            LoadRun flood = loads.start(load(node, "flood").rowsPerRequest(400).connections(32));
+            await().atMost(LIMIT).until(() -> flood.progress().counts().requestsThrottled() > 0);
+            awaitRows(steady, steady.progress().counts().rowsAcknowledged() + 20 * 400);
+            await().atMost(LIMIT).until(() -> flood.progress().counts().requestsThrottled() >= 60);
+            loads.finish();
+
+            assertThat(steady.progress().counts().requestsThrottled()).isZero();
+            assertThat(flood.progress().counts().rowsAcknowledged()).isPositive();
+        }
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
     void aFloodCostsAnotherTenantLittleOfItsRate(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
@@ -67,7 +94,7 @@ class TenantsTest {
     }
 
     private static void awaitRows(LoadRun load, long rows) {
-        await().atMost(Duration.ofSeconds(120)).until(() -> load.progress().counts().rowsAcknowledged() >= rows);
+        await().atMost(LIMIT).until(() -> load.progress().counts().rowsAcknowledged() >= rows);
     }
 
     private static double rowsPerSecond(LoadRun load) throws InterruptedException {
@@ -77,7 +104,7 @@ class TenantsTest {
         return (load.progress().counts().rowsAcknowledged() - before) * 1e9 / (System.nanoTime() - began);
     }
 
-    private static LoadOptions.Builder load(NodeProcess node, String tenant) {
+    private static LoadOptions.Builder load(RunningNode node, String tenant) {
         return LoadOptions.to(node.url("http", "").toString(), Protocol.HTTP)
                 .signals(Signal.LOGS)
                 .tenant(new TenantId(tenant));

@@ -38,11 +38,10 @@ class ZombieTest {
     void underLoadEveryRowIsStoredOnce() throws Exception {
         long seed = System.nanoTime();
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
-        try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                RunningStorage storage = RunningStorage.start(config);
+        try (RunningStorage storage = RunningStorage.start(config);
                 CutProxy toStorage = new CutProxy(storage.node.port());
                 Loads loads = new Loads(new Random(seed))) {
-            Map<String, String> settings = settings(postgres, toStorage);
+            Map<String, String> settings = settings(toStorage);
             try (NodeProcess first = NodeProcess.start(directory, "standalone", settings);
                     CutProxy clients = new CutProxy(first.port("http"))) {
                 loads.start(LoadOptions.to("http://127.0.0.1:" + clients.port(), LoadOptions.Protocol.HTTP)
@@ -60,7 +59,7 @@ class ZombieTest {
                 copy(directory.resolve("first"), directory.resolve("second"));
                 toStorage.mend();
                 settings.put("node.data_dir", directory.resolve("second").toString());
-                try (NodeProcess second = NodeProcess.start(directory, "standalone", settings)) {
+                try (NodeInJvm second = NodeInJvm.start(directory, "standalone", settings)) {
                     clients.moveTo(second.port("http"));
                     loads.awaitAcknowledged(loads.counts().rowsAcknowledged() + ROWS);
                     awaitSince(stopped);
@@ -85,10 +84,9 @@ class ZombieTest {
     @Test
     void aSuccessorWithoutDataKeepsItsPredecessorOutBeforeItHasSentAnything() throws Exception {
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
-        try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
-                RunningStorage storage = RunningStorage.start(config);
+        try (RunningStorage storage = RunningStorage.start(config);
                 CutProxy toStorage = new CutProxy(storage.node.port())) {
-            Map<String, String> settings = settings(postgres, toStorage);
+            Map<String, String> settings = settings(toStorage);
             try (NodeProcess first = NodeProcess.start(directory, "standalone", settings)) {
                 post(first, "stored", 200);
                 await().atMost(LIMIT).until(() -> count(storage) == 10);
@@ -99,7 +97,7 @@ class ZombieTest {
                 toStorage.mend();
 
                 settings.put("node.data_dir", directory.resolve("second").toString());
-                try (NodeProcess second = NodeProcess.start(directory, "standalone", settings)) {
+                try (NodeInJvm second = NodeInJvm.start(directory, "standalone", settings)) {
                     awaitSince(stopped);
                     signal("CONT", first);
                     post(first, "late", 503);
@@ -117,14 +115,13 @@ class ZombieTest {
         }
     }
 
-    private Map<String, String> settings(PostgresProcess postgres, CutProxy toStorage) {
+    private Map<String, String> settings(CutProxy toStorage) {
         Map<String, String> settings = Shape.common(directory.resolve("first"), "n1");
-        settings.put("metastore.postgres.connection_string", postgres.connectionString());
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + toStorage.port());
         return settings;
     }
 
-    private static void post(NodeProcess node, String service, int status) throws Exception {
+    private static void post(RunningNode node, String service, int status) throws Exception {
         assertThat(Otlp.post(node, "logs", Otlp.logs(service, 0, 10)).statusCode()).as(service).isEqualTo(status);
     }
 
