@@ -60,6 +60,8 @@ public final class KafkaRules {
         return all;
     }
 
+    /// The time between two commits.
+    ///
     /// @param properties the result of [#properties]
     public static Duration commitInterval(Map<String, String> properties) {
         return Duration.ofMillis(Long.parseLong(properties.get(COMMIT_INTERVAL)));

@@ -50,6 +50,8 @@ public record MemoryPlan(
         return of(config, container, heapBytes(config, ceilingBytes(config, container)));
     }
 
+    /// The plan for a heap of a given size.
+    ///
     /// @param heapBytes largest size of the heap
     public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
         long ceiling = ceilingBytes(config, container);

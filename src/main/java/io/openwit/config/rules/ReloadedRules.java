@@ -34,6 +34,8 @@ public final class ReloadedRules {
         inForce = new Content("", started);
     }
 
+    /// Reads the rules. A loop has to step the result, which reads them again when the file changes.
+    ///
     /// @param started the configuration with which the node was started
     public static ReloadedFiles<RuleBook> open(Config started, Path file, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
