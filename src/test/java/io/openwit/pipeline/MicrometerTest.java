@@ -17,12 +17,15 @@ import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest;
 import io.opentelemetry.proto.metrics.v1.HistogramDataPoint;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
+import io.opentelemetry.proto.metrics.v1.SummaryDataPoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,6 +42,9 @@ class MicrometerTest {
 
     /// What the registries have sent. Each point is a text, as from [#point].
     private final ConcurrentLinkedQueue<String> sent = new ConcurrentLinkedQueue<>();
+
+    /// A registry whose timer is late sends a step twice. The node then stores its deltas twice, and a summary once.
+    private final Set<SummaryDataPoint> summaries = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger requests = new AtomicInteger();
 
@@ -100,7 +106,7 @@ class MicrometerTest {
         }
     }
 
-    private static List<String> points(ExportMetricsServiceRequest request) {
+    private List<String> points(ExportMetricsServiceRequest request) {
         List<String> points = new ArrayList<>();
         for (Metric metric : request.getResourceMetrics(0).getScopeMetrics(0).getMetricsList()) {
             for (NumberDataPoint point : metric.getGauge().getDataPointsList()) {
@@ -112,7 +118,7 @@ class MicrometerTest {
             for (HistogramDataPoint point : metric.getHistogram().getDataPointsList()) {
                 points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(), point.getBucketCountsList()));
             }
-            metric.getSummary().getDataPointsList().forEach(point ->
+            metric.getSummary().getDataPointsList().stream().filter(summaries::add).forEach(point ->
                     points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(), List.of())));
         }
         return points;
