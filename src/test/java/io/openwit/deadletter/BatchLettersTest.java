@@ -147,7 +147,7 @@ class BatchLettersTest {
         for (String suffix : List.of(".arrows", ".txt")) {
             Path file = root.resolve("deadletter/n1-5e0f93aa-3-1" + suffix);
             byte[] intact = Files.readAllBytes(file);
-            for (int bit : Effort.sampleBelow(intact.length * 8, 150)) {
+            for (int bit : Effort.sampleBelow(intact.length * 8L, 150)) {
                 BatchLetters running = open();
                 byte[] flipped = intact.clone();
                 flipped[bit / 8] ^= (byte) (1 << bit % 8);

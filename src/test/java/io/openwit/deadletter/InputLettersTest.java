@@ -178,7 +178,7 @@ class InputLettersTest {
         Path file = root.resolve("deadletter/records-000001.jsonl");
         byte[] intact = Files.readAllBytes(file);
 
-        for (int bit : Effort.sampleBelow(intact.length * 8, 400)) {
+        for (int bit : Effort.sampleBelow(intact.length * 8L, 400)) {
             byte[] flipped = intact.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             Files.write(file, flipped);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
@@ -1038,10 +1039,8 @@ abstract class KafkaSourceTest {
             await().atMost(LIMIT).until(() -> partitionsByMember().stream().sorted().toList().equals(List.of(0, 1)));
             TimeUnit.MILLISECONDS.sleep(200); // until the answer has arrived
         }
-        long began = System.nanoTime();
-        second.close();
 
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(10));
+        assertTimeoutPreemptively(LIMIT, second::close);
     }
 
     /// Advances the clock, and returns when the source has done everything that is due.
