@@ -338,7 +338,7 @@ class AdminServerTest {
     }
 
     @Test
-    void whatIsNotThereOrTooLargeIsRefused() throws Exception {
+    void aWrongPathMethodOrTokenOrAnOversizedQueryIsRefused() throws Exception {
         assertThat(get("/").statusCode()).isEqualTo(404);
         assertThat(get("/api/query").statusCode()).isEqualTo(405);
         assertThat(query("json", "x", "nobody").statusCode()).isEqualTo(401);

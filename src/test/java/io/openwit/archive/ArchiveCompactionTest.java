@@ -247,7 +247,7 @@ class ArchiveCompactionTest {
     }
 
     @Test
-    void whatComesAgainFromTheLogIsNoPartOfANewCatalogue() throws Exception {
+    void aRebuiltCatalogueListsReplayedBatchesOnlyOnce() throws Exception {
         archive.close();
         archive = archive(largeFiles());
         log.append(TestBatches.logs(ACME, "sure"));

@@ -136,7 +136,7 @@ class ArchiveFilesTest {
     }
 
     @Test
-    void whatIsWrittenAndNotYetForcedIsNobodysAndNoDamage() throws Exception {
+    void theVerifierIgnoresUnforcedWritesAndReportsNoDamage() throws Exception {
         log.append(TestBatches.logs(ACME, "sure"));
         drain();
         log.append(TestBatches.logs(ACME, "on its way"));

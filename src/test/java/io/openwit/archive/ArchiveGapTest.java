@@ -187,7 +187,7 @@ class ArchiveGapTest {
     }
 
     @Test
-    void whereTheArchiveTakesNothingTheGapIsNotedBesideIt() throws Exception {
+    void aGapIsRecordedInTheDataDirectoryWhenTheArchiveIsNotWritable() throws Exception {
         Path dead = dir.resolve("gaps");
         Files.createDirectories(dir);
         Files.writeString(dead, "a file, and no folder");
@@ -261,7 +261,7 @@ class ArchiveGapTest {
     }
 
     @Test
-    void whatWentByWhileThereWasNoArchiveIsAGap() throws Exception {
+    void batchesMissedWhileTheArchiveWasOffAreRecordedAsAGap() throws Exception {
         append(2);
         run();
         restartWithoutArchive(0);

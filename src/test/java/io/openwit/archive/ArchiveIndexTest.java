@@ -118,7 +118,7 @@ class ArchiveIndexTest {
     }
 
     @Test
-    void whatIsMergedStandsForWhatItWasMadeOf() throws Exception {
+    void aMergedFileReplacesItsSourceFilesInTheIndex() throws Exception {
         fill(10);
         assertThat(rows("select file from openwit_archive_files")).hasSize(10);
 
@@ -191,7 +191,7 @@ class ArchiveIndexTest {
 
     /// The rows in Postgres are more complete than a damaged catalogue, so they are kept.
     @Test
-    void ofADamagedDayWhatIsKnownStays() throws Exception {
+    void theIndexKeepsItsRowsForADayWithADamagedCatalogue() throws Exception {
         fill(5);
         clocks.advanceMillis(DAY_MILLIS);
         log.append(TestBatches.logs(ACME, "next day"));

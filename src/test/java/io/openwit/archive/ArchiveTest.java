@@ -176,7 +176,7 @@ class ArchiveTest {
 
     /// Otherwise each file would report its pending error separately, each after another restart.
     @Test
-    void whereTheVolumeCannotBeForcedEachStreamTellsItsErrorAtOnce() throws Exception {
+    void eachStreamIsForcedSeparatelyWhenForcingTheVolumeFails() throws Exception {
         archive.close();
         FailingDisk disk = new FailingDisk();
         archive = archive(config(), disk);
@@ -191,7 +191,7 @@ class ArchiveTest {
     }
 
     @Test
-    void whatACrashLeftBehindTheSurePartIsCutAndComesAgain() throws Exception {
+    void unforcedWritesAreTruncatedAndReplayedAfterACrash() throws Exception {
         log.append(TestBatches.logs(ACME, "sure"));
         drain();
         Path stream = streams().getFirst();
@@ -290,7 +290,7 @@ class ArchiveTest {
 
     /// The archive must not fill the disk, not even within one day.
     @Test
-    void whatIsTooMuchForOneDayIsLeftOutUntilTheNext() throws Exception {
+    void batchesOverTheSizeLimitAreSkippedUntilTheNextDay() throws Exception {
         archive.close();
         archive = archive(config().withRetention(7, 1).withLag(64 << 10, ArchiveConfig.OnLag.GAP), new FileDisk());
         log.append(TestBatches.logs(ACME, "first"));
@@ -361,7 +361,7 @@ class ArchiveTest {
     }
 
     @Test
-    void whatIsNotOursGoesWithItsDay() throws Exception {
+    void retentionDeletesForeignFilesWithTheirDayButFollowsNoLink() throws Exception {
         archive.close();
         archive = archive(config().withRetention(1, 1 << 30), new FileDisk());
         log.append(TestBatches.logs(ACME, "old"));

@@ -170,7 +170,7 @@ class BulkTest {
     }
 
     @Test
-    void whoWaitsForRoomTooLongIsThrottled() throws Exception {
+    void aBatchThatWaitsTooLongForCapacityIsThrottled() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         BulkServer server = serve(batch -> {
             awaitLatch(never);
@@ -482,7 +482,7 @@ class BulkTest {
     }
 
     @Test
-    void nobodyListensAndTheBatchIsUnavailableAtOnceUntilThePauseIsOver() throws Exception {
+    void batchesAreUnavailableAndReconnectsBackOffWhileTheServerIsDown() throws Exception {
         BulkServer gone = serve(batch -> new Accepted(1, 0, 0, ""));
         int port = gone.port();
         gone.close();

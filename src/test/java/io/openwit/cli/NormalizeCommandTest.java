@@ -91,7 +91,7 @@ class NormalizeCommandTest {
     }
 
     @Test
-    void whatIsNoRequestIsRefusedInOneLine() {
+    void aMalformedRequestIsRefusedInOneLine() {
         assertThat(normalize("{\"resourceSpans\": 1}")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString().lines()).singleElement().asString().startsWith("openwit: the request is refused: ");
         assertThat(out.toString()).isEmpty();

@@ -67,7 +67,7 @@ class BatchLettersTest {
     }
 
     @Test
-    void whatDoesNotFitIsNotTakenAndSmallOnesCountToo() throws IOException {
+    void aLetterOverTheLimitIsRefusedAndSmallLettersCountTowardsIt() throws IOException {
         BatchLetters letters = open();
         assertThat(letters.keep(letter(1, "x"), rows((int) MAX_BYTES + 1))).isFalse();
         for (int number = 1; number <= 3; number++) {

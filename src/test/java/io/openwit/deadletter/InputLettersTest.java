@@ -84,7 +84,7 @@ class InputLettersTest {
     }
 
     @Test
-    void whatIsDoneStaysSoAndTheAlarmEndsWithTheLast() throws IOException {
+    void removedLettersStayRemovedAndTheAlarmEndsWithTheLastOne() throws IOException {
         InputLetters letters = open();
         for (int offset = 0; offset < 3; offset++) {
             letters.keep(letter(offset, new byte[10]));
@@ -104,7 +104,7 @@ class InputLettersTest {
     }
 
     @Test
-    void whatACrashHasCutIsNoLetterAndHoldsUpNoOther() throws IOException {
+    void aLetterTornByACrashIsSkippedAndBlocksNoOther() throws IOException {
         open().keep(letter(1, new byte[10]));
         Path file = root.resolve("deadletter/records-000001.jsonl");
         String line = Files.readString(file);
@@ -132,7 +132,7 @@ class InputLettersTest {
     }
 
     @Test
-    void whatDoesNotFitIsNotTaken() throws IOException {
+    void lettersAreRefusedWhileTheSizeLimitIsReached() throws IOException {
         InputLetters letters = open();
         int kept = 0;
         while (letters.keep(letter(kept, new byte[100 << 10]))) {

@@ -73,7 +73,7 @@ class LetterQueueTest {
     }
 
     @Test
-    void whoeverWaitsHearsOnlyWhenItIsForced() throws IOException {
+    void aWaitingCallerIsToldOfSuccessOnlyAfterItsLetterIsForced() throws IOException {
         disk.failForces(name -> name.startsWith("rows"));
         CompletableFuture<Boolean> first = queue.add(letter(), true);
         assertThat(first).isNotDone();

@@ -78,7 +78,7 @@ class FairLineTest {
     }
 
     @Test
-    void nobodyWaitsWhenThereWillBeNoRoom() throws InterruptedException {
+    void allWaitersReturnUnservedWhenTheLineIsShutDown() throws InterruptedException {
         waits(FLOOD);
         waits(OTHER);
 

@@ -38,7 +38,7 @@ class PowerCutTest {
 
     @Test
     @Timeout(60 * 60)
-    void whatWasAcknowledgedIsThereAfterThePowerIsBack() throws Exception {
+    void acknowledgedRowsSurviveAPowerCut() throws Exception {
         try (Surroundings outside = new Surroundings(directory, random);
                 Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {
             Map<String, String> settings = outside.settings(disk.path().resolve("data"));

@@ -18,7 +18,7 @@ class SegmentRoomTest {
     private static final int BLOCKS = 100;
 
     @Test
-    void whatIsForcedThereIsThereAfterThePowerIsBackAndZerosAreBehindIt(@TempDir Path directory) throws Exception {
+    void forcedBlocksSurviveAPowerCutAndTheRestOfTheFileIsZeros(@TempDir Path directory) throws Exception {
         Needs.loopDevices();
         FileDisk disk = new FileDisk();
         byte[] written = new byte[BLOCKS * BLOCK_BYTES];

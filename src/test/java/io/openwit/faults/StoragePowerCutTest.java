@@ -29,7 +29,7 @@ class StoragePowerCutTest {
     private static final long DISK_BYTES = 1L << 30;
 
     @Test
-    void whatStorageHasAnsweredIsThereAfterThePowerIsBack(@TempDir Path directory) throws Exception {
+    void batchesAcknowledgedByStorageSurviveAPowerCut(@TempDir Path directory) throws Exception {
         Needs.loopDevices();
         List<BatchId> answered = new ArrayList<>();
         try (Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {

@@ -42,7 +42,7 @@ class VolumeTest {
     /// With two tenants, each file is forced separately.
     @ParameterizedTest
     @ValueSource(ints = {2, 200})
-    void whatTheArchiveHoldsOfManyTenantsIsThereAfterThePowerIsBack(int tenants, @TempDir Path directory) throws Exception {
+    void archivedBatchesOfManyTenantsSurviveAPowerCut(int tenants, @TempDir Path directory) throws Exception {
         Needs.loopDevices();
         TestClocks clocks = new TestClocks(Instant.parse("2026-11-24T12:00:00Z").getEpochSecond() * 1_000_000_000L);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());

@@ -37,7 +37,7 @@ class BatchMetadataTest {
     }
 
     @Test
-    void whatIsWrittenIsRead() throws MalformedBatchException {
+    void metadataSurvivesARoundTripThroughJson() throws MalformedBatchException {
         BatchId id = BatchId.parse("n1-5e0f93aa-3-8192");
         BatchMetadata full = new BatchMetadata(
                 id,
@@ -106,7 +106,7 @@ class BatchMetadataTest {
                 "{\"rows\":1,\"rows\":2,\"batch_id\":\"n1-5e0f93aa-3-1\",\"tenant\":\"acme\",\"signal\":\"logs\"}",
                 "{\"batch_id\":\"n1-5e0f93aa-3-1\",\"tenant\":\"acme\",\"signal\":\"logs\",\"rows\":1,\"sender_epoch\":3}"
             })
-    void whatIsNotSuchAnObjectIsRefused(String json) {
+    void malformedMetadataIsRefused(String json) {
         assertThatThrownBy(() -> parse(json)).isInstanceOf(MalformedBatchException.class);
     }
 

@@ -20,7 +20,7 @@ class WholeBatchTest {
             true);
 
     @Test
-    void itPassesThroughTheProcessAsTheSameObject() throws Exception {
+    void aWholeBatchPassesThroughTheProcessAsTheSameObject() throws Exception {
         try (InputStream inProcess = FlightPut.METHOD.streamRequest(BATCH)) {
             assertThat(inProcess.available()).isEqualTo(100);
             assertThat(FlightPut.METHOD.parseRequest(inProcess)).isSameAs(BATCH);
@@ -29,7 +29,7 @@ class WholeBatchTest {
 
     /// Another process could not tell that the rows are unchecked.
     @Test
-    void itCannotBeWrittenToANetwork() throws Exception {
+    void aWholeBatchCannotBeWrittenToANetwork() throws Exception {
         try (InputStream toNetwork = FlightPut.METHOD.streamRequest(BATCH)) {
             assertThatThrownBy(toNetwork::readAllBytes).isInstanceOf(IllegalStateException.class);
         }

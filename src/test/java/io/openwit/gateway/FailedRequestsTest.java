@@ -98,7 +98,7 @@ class FailedRequestsTest {
     }
 
     @Test
-    void ofABatchThatFailsOnlyTheRequestThatIsTheCauseIsKept() throws Exception {
+    void onlyTheRequestThatMadeABatchFailIsKept() throws Exception {
         byte[] good = DoorFixture.request(Signal.LOGS, 3);
         byte[] bad = DoorFixture.request(Signal.LOGS, 4);
         // The node refuses every batch with rows of the bad request, as one that it cannot decode.

@@ -190,7 +190,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void ofARowThatIsTooLargeTheLongestValuesAreCut() throws Exception {
+    void theLongestValuesOfAnOversizedRowAreTruncated() throws Exception {
         LogRecord.Builder large = log(noise(MIB)).addAttributes(entry("short", "kept"));
         for (int i = 0; i < 7; i++) {
             large.addAttributes(entry("long." + i, noise(MIB)));

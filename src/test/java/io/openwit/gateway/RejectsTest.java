@@ -45,7 +45,7 @@ class RejectsTest {
     }
 
     @Test
-    void theyAreKeptWhenTheOthersAreTakenAndNotBefore() throws Exception {
+    void rejectedRowsAreKeptOnlyOnceTheOtherRowsAreAccepted() throws Exception {
         door.node = _ -> new Unavailable("away");
         assertThat(export(Encoding.PROTOBUF, request(DoorFixture.TIME, -1, -2))).isInstanceOf(Unavailable.class);
         assertThat(kept).as("the request comes again").isEmpty();
@@ -61,7 +61,7 @@ class RejectsTest {
     }
 
     @Test
-    void whereTheyHaveToBeKeptAndCannotBeTheRequestComesAgain() throws Exception {
+    void aRequestIsThrottledWhenItsRejectedRowsMustBeKeptButDoNotFit() throws Exception {
         rejects.hasRoom = false;
 
         assertThat(export(Encoding.PROTOBUF, request(DoorFixture.TIME, -1))).isInstanceOf(Throttled.class);

@@ -138,7 +138,7 @@ class RetriesTest {
 
     /// The connection to the node broke, so the node may have the rows. Then the node was busy.
     @Test
-    void whatANodeMayHaveTakenBeforeItRefusedIsRecognised() {
+    void aRetryIsRecognisedWhenANodeMayHaveTakenTheBatchBeforeRefusingIt() {
         List<BatchHeader> sent = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             GatewayFixture.Call call = at.send(LOGS);
@@ -204,7 +204,7 @@ class RetriesTest {
     }
 
     @Test
-    void whatOneNodeHasTakenIsRecognisedWhenTheOtherHadRefused() {
+    void aRetryIsRecognisedWhenOneNodeAcceptedAndTheOtherRefused() {
         at.close();
         Limits limits = new Limits();
         limits.nodes = 2;

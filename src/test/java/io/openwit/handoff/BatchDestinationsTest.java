@@ -107,7 +107,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whoHasLeftIsForgottenWhenItHasEverything() throws IOException {
+    void aRemovedEndpointIsForgottenOnceItHasAllItsBatches() throws IOException {
         log.destinations(A, B);
         appendOneOfEach();
         log.restart();
@@ -124,7 +124,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whoHasEverythingWhenTheListChangesIsForgottenAtOnce() throws IOException {
+    void aRemovedEndpointWithoutABacklogIsForgottenAtOnce() throws IOException {
         log.deliverAll(log.destinations(A), A);
         appendOneOfEach();
         log.restart();
@@ -135,7 +135,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whoComesBackIsNotGivenWhatAnotherHas() throws IOException {
+    void aReturningEndpointIsNotSentBatchesThatAnotherHas() throws IOException {
         log.destinations(A, B);
         appendOneOfEach();
         log.restart();
@@ -171,7 +171,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whereNothingIsSaidTheFirstListBeginsWhereTheHandoffStands() throws IOException {
+    void theFirstListStartsAtTheHandoffPositionWithoutAnEndpointsFile() throws IOException {
         Destination only = new Destination(Destination.ONLY, A.endpoint());
         BatchDestinations before = log.destinations(only);
         appendOneOfEach();
@@ -188,7 +188,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whereNothingIsSaidAnyMoreNothingIsLost() throws IOException {
+    void noBatchIsLostWhenTheEndpointsFileIsDeleted() throws IOException {
         BatchDestinations before = log.destinations(A, B);
         appendOneOfEach();
         List<BatchId> ofA = log.deliverAll(before, A);
@@ -210,7 +210,7 @@ class BatchDestinationsTest {
     }
 
     @Test
-    void whoHasMovedIsFoundAtTheNewAddressAlsoForWhatIsOlder() throws IOException {
+    void aMovedEndpointGetsOlderBatchesAtItsNewAddress() throws IOException {
         log.destinations(A, B);
         appendOneOfEach();
         log.restart();

@@ -779,7 +779,7 @@ class HandoffTest {
     }
 
     @Test
-    void whereThereIsNoRoomForItARefusedBatchIsTriedAgainAndHoldsUpNoOther() throws Exception {
+    void aRefusedBatchIsRetriedAndBlocksNoOtherWhenDeadLettersAreFull() throws Exception {
         letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
         String bad = refuseOne().toString();
 
@@ -827,7 +827,7 @@ class HandoffTest {
     }
 
     @Test
-    void whatGoesElsewhereIsPassedOverAndHoldsNothingUp() throws Exception {
+    void batchesForOtherEndpointsAreSkippedAndBlockNothing() throws Exception {
         TenantId other = new TenantId("other");
         share = batch -> batch.header().tenant().equals(ACME);
         append(TestBatches.logs(other, "first"));

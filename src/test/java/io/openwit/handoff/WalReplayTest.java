@@ -75,7 +75,7 @@ class WalReplayTest {
     }
 
     @Test
-    void whatTheHandoffStillOwesIsSentWithoutDuplicatesAndUnderItsOwnIds() throws Exception {
+    void undeliveredBatchesAreSentWithoutDuplicatesUnderTheirOwnIds() throws Exception {
         log.append(TestBatches.logs(ACME, "a", "b"));
         log.append(TestBatches.logs(ACME, "c"));
         pass(2);

@@ -70,7 +70,7 @@ class DedupWindowTest {
     }
 
     @Test
-    void whatIsWithdrawnIsNewAgain() {
+    void aWithdrawnEntryCountsAsNewAgain() {
         try (DedupWindow window = new DedupWindow(10_000, 10 * SECOND)) {
             window.add(1, 1);
             long mark = window.mark();
@@ -88,7 +88,7 @@ class DedupWindowTest {
 
     /// Some entries are in the next bucket because theirs was full. A search must still find them.
     @Test
-    void whatIsWithdrawnHidesNothingThatStays() {
+    void withdrawingEntriesHidesNoRemainingEntry() {
         Random random = new Random(7);
         long[] stays = random.longs(900).toArray();
         try (DedupWindow window = new DedupWindow(1024, 10 * SECOND)) {
@@ -107,7 +107,7 @@ class DedupWindowTest {
 
     /// An entry that finds all sixteen buckets full has passed each of them.
     @Test
-    void whatIsWithdrawnFromFullBucketsHidesNothingThatStays() {
+    void withdrawingFromFullBucketsHidesNoRemainingEntry() {
         List<Long> stays = new ArrayList<>();
         try (DedupWindow window = new DedupWindow(1024, 10 * SECOND)) {
             // Entries of the second bucket are in the third, because those of the first bucket took their places.
@@ -155,7 +155,7 @@ class DedupWindowTest {
     }
 
     @Test
-    void itBehavesAsAMapWithTimes() {
+    void theWindowBehavesAsAMapWithTimes() {
         long seed = System.identityHashCode(new Object());
         Random random = new Random(seed);
         for (int maxEntries : new int[] {1, 7, 1000, 1024, 3000}) {

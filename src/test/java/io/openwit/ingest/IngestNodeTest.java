@@ -160,7 +160,7 @@ class IngestNodeTest {
     }
 
     @Test
-    void allThatWaitIsOneGroupAndOneForce() throws IOException {
+    void allQueuedBatchesShareOneGroupAndOneForce() throws IOException {
         open();
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -283,7 +283,7 @@ class IngestNodeTest {
     }
 
     @Test
-    void whatWaitsTooLongBehindAForceIsToldToComeAgain() throws Exception {
+    void aBatchThatWaitsTooLongBehindAForceIsThrottled() throws Exception {
         open();
         disk.holdForces();
         int before = disk.forces();
@@ -484,7 +484,7 @@ class IngestNodeTest {
     }
 
     @Test
-    void whatWaitsBehindAFailedForceIsRefusedToo() throws Exception {
+    void aBatchQueuedBehindAFailedForceIsRefusedToo() throws Exception {
         open();
         disk.holdForces();
         int before = disk.forces();
@@ -650,7 +650,7 @@ class IngestNodeTest {
     // --- starts and ends
 
     @Test
-    void whatWaitsAtTheEndIsStillWritten() throws IOException {
+    void aBatchQueuedAtShutdownIsStillWritten() throws IOException {
         open();
         Call call = new Call(TestBatches.of("a"));
         node.stopAdmission();

@@ -82,7 +82,7 @@ final class AnswerReaderTest {
     }
 
     @Test
-    void whateverTheBytesAreTheReaderAnswersOrThrowsAnIOException() {
+    void theReaderAnswersOrThrowsAnIOExceptionForAnyBytes() {
         Random random = new Random(4711);
         int refused = 0;
         for (int i = 0; i < 20_000; i++) {

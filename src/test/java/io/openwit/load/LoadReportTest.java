@@ -103,7 +103,7 @@ final class LoadReportTest {
     }
 
     @Test
-    void whateverTheServerSaidIsValidJson() throws Exception {
+    void theReportIsValidJsonForAnyMessageFromTheServer() throws Exception {
         String refusal = "400: \"bad\" \\ row\n\tß 推 \uD83D\uDE00 \uD800 \u0001";
 
         assertThat(json(report(refusal)).get("first_refusal").asText()).isEqualTo(refusal);

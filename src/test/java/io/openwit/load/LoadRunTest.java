@@ -309,7 +309,7 @@ final class LoadRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
-    void whatIsNotAnsweredBeforeTheRunGivesUpIsReportedAsUnacknowledged(Protocol protocol) throws Exception {
+    void aRequestUnansweredAtTheEndOfTheRunIsReportedAsUnacknowledged(Protocol protocol) throws Exception {
         script.then(new Reply.Ok(new byte[0]), new Reply.Silence(), new Reply.Silence(), new Reply.Silence());
         try (Target target = target(protocol)) {
             LoadReport report = finish(start(options(protocol, target.port())

@@ -54,7 +54,7 @@ final class WireWriterTest {
     }
 
     @Test
-    void whatWasWrittenStaysWhenTheArrayGrows() {
+    void writtenBytesAreKeptWhenTheArrayGrows() {
         out.raw("behind".getBytes(US_ASCII));
         int mark = out.mark();
         out.ensure(10_000);

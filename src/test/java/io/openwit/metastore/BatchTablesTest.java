@@ -169,7 +169,7 @@ class BatchTablesTest {
 
     /// The endpoint had acknowledged all of its batches while Postgres was unreachable.
     @Test
-    void whatAnEndpointWasOwedThatIsNoLongerFollowedIsStored() throws IOException {
+    void batchesOwedToAnEndpointThatIsNotFollowedCountAsStored() throws IOException {
         write(
                 List.of(row(1, false, "handoff.a", 0, 10, ARRIVAL), row(2, false, "handoff.b", 10, 20, ARRIVAL)),
                 new PositionSample("handoff.a", 5, SECOND),
@@ -248,7 +248,7 @@ class BatchTablesTest {
 
     /// Two processes have read the same last epoch, so both have taken the next one.
     @Test
-    void ofTwoStartsWithTheSameEpochOnlyTheFirstMayWrite() throws IOException {
+    void onlyTheFirstOfTwoStartsWithTheSameEpochMayWrite() throws IOException {
         NodeStart twin = new NodeStart(NODE, FIRST.epoch(), FIRST.incarnation() + 1, false, 0);
 
         assertThatThrownBy(() -> tables.recordStart(twin, HANDOFFS, 0))

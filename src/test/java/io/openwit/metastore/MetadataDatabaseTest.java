@@ -107,7 +107,7 @@ class MetadataDatabaseTest {
     /// @param release the version of the tables that the older OpenWit has left
     @ParameterizedTest
     @ValueSource(strings = {"3", "5"})
-    void whatAnOlderOpenWitHasWrittenIsKept(String release) throws Exception {
+    void migrationKeepsTheRowsOfAnOlderRelease(String release) throws Exception {
         sql("drop schema public cascade", "create schema public");
         migrate("3");
         sql(

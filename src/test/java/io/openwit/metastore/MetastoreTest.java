@@ -246,7 +246,7 @@ class MetastoreTest {
     }
 
     @Test
-    void whatARestoredPostgresHasForgottenComesAgainFromTheLog() throws Exception {
+    void batchesMissingFromARestoredPostgresAreReplayedFromTheWal() throws Exception {
         BatchId id = log.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         clocks.advanceMillis(2_000);
@@ -341,7 +341,7 @@ class MetastoreTest {
     }
 
     @Test
-    void whatPostgresKnowsThoughItsAnswerWasLostIsNoSetBack() throws Exception {
+    void aWriteWhoseAnswerFromPostgresWasLostRaisesNoAlarm() throws Exception {
         metastore.step();
         answersAreLost = true;
         BatchId id = log.append(TestBatches.logs(ACME, "a"));
@@ -386,7 +386,7 @@ class MetastoreTest {
     /// A node with an old WAL gets a new Postgres. The WAL has dropped segments that all followers had passed, which is
     /// not damage.
     @Test
-    void whatTheLogHasDroppedIsNamedAndTheRestComes() throws Exception {
+    void batchesDroppedFromTheWalRaiseAnAlarmAndTheRestAreReplayed() throws Exception {
         BatchId dropped = log.append(TestBatches.logs(ACME, "a"));
         log.append(TestBatches.logs(ACME, "b"));
         metastore.step();
@@ -417,7 +417,7 @@ class MetastoreTest {
 
     /// Postgres is unreachable for so long that the WAL drops batches to free room.
     @Test
-    void whatTheLogHasDroppedWhilePostgresWasAwayIsNamedAndTheRestComes() throws Exception {
+    void batchesDroppedWhilePostgresWasDownRaiseAnAlarmAndTheRestAreReplayed() throws Exception {
         log.append(TestBatches.logs(ACME, "a"));
         for (int second = 0; second < 3; second++) {
             metastore.step(); // the position is written one second later

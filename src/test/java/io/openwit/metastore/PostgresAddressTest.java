@@ -46,7 +46,7 @@ class PostgresAddressTest {
                 "jdbc:postgresql://h:99999/d?password=hush",
                 "hush"
             })
-    void whatIsMalformedIsRefusedWithoutRepeatingThePassword(String text) {
+    void aMalformedAddressIsRefusedWithoutRepeatingThePassword(String text) {
         assertThatThrownBy(() -> PostgresAddress.parse(text))
                 .isInstanceOf(MetastoreConfigException.class)
                 .hasMessageContaining("malformed")

@@ -69,7 +69,7 @@ class DoorsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "host", ":1", "host:", "host:65536", "host:-1", "::1:2", "http://host:1"})
-    void whatIsNoAddressIsRefused(String text) {
+    void aMalformedAddressIsRefused(String text) {
         assertThatThrownBy(() -> HostPort.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 

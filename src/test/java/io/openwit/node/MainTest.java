@@ -139,7 +139,7 @@ class MainTest {
     }
 
     @Test
-    void nobodyAtTheAdminAddressIsAFailureThatSaysWhatToDo() {
+    void anUnreachableAdminAddressFailsWithOneLineOfAdvice() {
         int code = openwit("query", "--url", "http://127.0.0.1:1", "select 1");
 
         assertThat(code).isEqualTo(ExitCode.FAILED);

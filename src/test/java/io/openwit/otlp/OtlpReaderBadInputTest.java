@@ -107,7 +107,7 @@ class OtlpReaderBadInputTest {
     }
 
     @Test
-    void whatARejectedRowLeftInTheDictionariesGoesWithIt() throws Exception {
+    void aRejectedRowLeavesNothingInTheDictionaries() throws Exception {
         Span good = span().build();
         Span bad = span().clearTraceId().setName("secret").addAttributes(entry("secret", "secret")).build();
 
@@ -310,7 +310,7 @@ class OtlpReaderBadInputTest {
     }
 
     @Test
-    void whatIsTooLargeIsCutAndTheDroppedCountRaised() throws Exception {
+    void anOversizedRowIsTruncatedAndItsDroppedCountRaised() throws Exception {
         Reading reading = new Reading(Signal.LOGS, SMALL).read(logs(large(), log().build()));
 
         List<Map<String, Object>> rows = reading.rows();
@@ -322,7 +322,7 @@ class OtlpReaderBadInputTest {
     }
 
     @Test
-    void whatIsTooLargeIsRejectedWhereItMayNotBeCut() throws Exception {
+    void anOversizedRowIsRejectedWhenTruncationIsOff() throws Exception {
         Reading reading = new Reading(Signal.LOGS, STRICT).read(logs(large(), log().build()));
 
         assertRejected(reading, RejectReason.LIMIT_EXCEEDED, 1);
@@ -363,7 +363,7 @@ class OtlpReaderBadInputTest {
 
     /// A row, or an event with its own keys, can take a hundred times as many bytes in memory as on the wire.
     @Test
-    void whatWouldTakeMuchMoreMemoryThanItsBytesIsRefused() throws Exception {
+    void aRequestThatWouldExpandFarBeyondItsSizeIsRefused() throws Exception {
         byte[] emptyRecord = {18, 0};
         byte[] rows = new byte[2_000_000];
         for (int i = 0; i < rows.length; i += 2) {
@@ -468,7 +468,7 @@ class OtlpReaderBadInputTest {
     }
 
     @Test
-    void ofAHugeTextThatIsNotUtf8OnlyTheBeginningIsMended() throws Exception {
+    void onlyTheBeginningOfAHugeTextWithInvalidUtf8IsRepaired() throws Exception {
         byte[] severity = new byte[8 << 20];
         Arrays.fill(severity, (byte) 0xff);
 
@@ -490,7 +490,7 @@ class OtlpReaderBadInputTest {
 
     /// A control character takes six bytes in JSON. The part beyond the limit is never written.
     @Test
-    void ofAValueThatIsTooLongOnlyTheBeginningOfItsJsonIsMadeAndKept() throws Exception {
+    void onlyTheBeginningOfAnOversizedValueIsRenderedAsJson() throws Exception {
         byte[] text = new byte[30 << 20];
         Arrays.fill(text, (byte) 1);
         byte[] body = message(5, message(5, message(1, message(1, text))));
@@ -530,7 +530,7 @@ class OtlpReaderBadInputTest {
     }
 
     @Test
-    void ofANestedBodyThatIsTooLongTheBeginningIsKeptAsAText() throws Exception {
+    void anOversizedNestedBodyIsTruncatedAndKeptAsText() throws Exception {
         AnyValue body = AnyValue.newBuilder()
                 .setArrayValue(ArrayValue.newBuilder().addValues(text("0123456789")))
                 .build();

@@ -131,7 +131,7 @@ class RejectedRowsTest {
 
     @ParameterizedTest
     @CsvSource({"LOGS, 2", "LOGS, 50", "TRACES, 2", "TRACES, 50", "METRICS, 2", "METRICS, 50"})
-    void theyCanBeCopiedAsARequestOfTheirOwn(Signal signal, int oneIn) throws Exception {
+    void rejectedRowsCanBeCopiedAsARequestOfTheirOwn(Signal signal, int oneIn) throws Exception {
         BitSet bad = drawn(oneIn, oneIn);
         MessageLite some = request(signal, bad, false);
         MessageLite none = request(signal, new BitSet(), false);

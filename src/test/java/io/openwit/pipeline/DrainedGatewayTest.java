@@ -20,7 +20,7 @@ class DrainedGatewayTest {
     private static final String TOPIC = "otlp_logs_default";
 
     @Test
-    void itLeavesTheKafkaGroupAndGoesOnAnsweringItsClients(@TempDir Path directory) throws Exception {
+    void aDrainedGatewayLeavesTheKafkaGroupAndKeepsAnsweringItsClients(@TempDir Path directory) throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared();
                 NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("n1"), "n1"));
                 KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {

@@ -44,7 +44,7 @@ class RefusedInputTest {
     }
 
     @Test
-    void itIsSentAgainAndStoredOnceThoughTheNodeForgotThatItWas() throws Exception {
+    void redrivenInputIsStoredOnceEvenWhenACrashRepeatsTheRedrive() throws Exception {
         try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create("orders", 1);
             String json = "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"timeUnixNano\":\"" + WHOLE_SECOND

@@ -38,7 +38,7 @@ class SeveralEndpointsTest {
     Path directory;
 
     @Test
-    void whatOneIsOwedIsNeverGivenToAnother() throws Exception {
+    void batchesOwedToOneEndpointAreNeverSentToAnother() throws Exception {
         int portOfB = BrokerProcess.freePort();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");

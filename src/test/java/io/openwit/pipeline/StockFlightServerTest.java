@@ -63,7 +63,7 @@ class StockFlightServerTest {
     }
 
     @Test
-    void whereNothingIsAnsweredTheEndOfAStreamIsTheAnswer(@TempDir Path directory) throws Exception {
+    void theEndOfAStreamAcknowledgesItsBatchesWhenTheServerSendsNoAnswers(@TempDir Path directory) throws Exception {
         try (Receiver receiver = new Receiver(new RootAllocator(), false)) {
             Map<String, String> settings = receiver.settings(directory);
             settings.put("handoff.flight.acknowledge", "per_stream");

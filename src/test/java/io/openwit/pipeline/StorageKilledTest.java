@@ -27,7 +27,7 @@ class StorageKilledTest {
     private static final int BATCHES = 20;
 
     @Test
-    void whatWasWrittenAndNeverAnsweredIsStoredOnce(@TempDir Path directory) throws Exception {
+    void aBatchWrittenButNeverAcknowledgedIsStoredOnce(@TempDir Path directory) throws Exception {
         Map<String, String> settings = Shape.withoutPostgres(directory.resolve("storage"), "s1");
         try (NodeProcess storage = NodeProcess.start(directory, "storage", settings);
                 CutProxy proxy = new CutProxy(storage.port("flight"))) {

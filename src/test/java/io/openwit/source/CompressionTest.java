@@ -32,7 +32,7 @@ class CompressionTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatWasCompressedComesOutEqualHoweverItIsRead(Compression compression) throws IOException {
+    void aCompressedBodyIsRestoredExactlyWithAnyReadSize(Compression compression) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int size : new int[] {0, 1, 100, 16_384, 300_000}) {
             byte[] content = content(random, size);
@@ -75,7 +75,7 @@ class CompressionTest {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "IDENTITY")
-    void whatFollowsTheLastMemberIsCorrupt(Compression compression) throws IOException {
+    void bytesAfterTheLastMemberMakeTheBodyCorrupt(Compression compression) throws IOException {
         byte[] whole = compressed(compression, "text".getBytes(UTF_8));
 
         assertThatThrownBy(() -> decompressed(compression, joined(whole, new byte[] {0})))

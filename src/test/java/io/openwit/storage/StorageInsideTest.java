@@ -151,7 +151,7 @@ class StorageInsideTest {
 
     /// Storage that stops first answers no batch that it has not forced. The next start sends the others again.
     @Test
-    void whatAStoppedStorageHasNotAnsweredComesAgain() throws Exception {
+    void aBatchThatAStoppedStorageDidNotAcknowledgeIsSentAgain() throws Exception {
         StorageConfig config = RunningStorage.config(dir.resolve("storage"));
         try (FollowedLog log = new FollowedLog(dir, RunningStorage.CLOCKS)) {
             try (RunningStorage storage = RunningStorage.start(config);

@@ -84,7 +84,7 @@ class MetricsTest {
     }
 
     @Test
-    void howLongAFollowerTakesIsShownWithABatchThatTookSoLong() throws IOException {
+    void theFollowerLagHistogramCarriesABatchIdAsItsExemplar() throws IOException {
         telemetry.followed("handoff", BatchId.parse("n1-5e0f93aa-3-8192"), 0);
 
         ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -390,7 +390,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void whereASectorIsLostAnotherGetsItsOwnTime() throws IOException {
+    void eachUnreadableSectorGetsItsOwnGracePeriod() throws IOException {
         harmed(_ -> {});
         open(1);
         Follower fresh = log.follower("fresh", true);
@@ -602,7 +602,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void ofAMissingFirstSegmentTheHeadsSayHowManyRowsWereNeeded() throws IOException {
+    void theHeadsFileCountsTheNeededRowsOfAMissingFirstSegment() throws IOException {
         long needed = groups(1).stream().mapToLong(group -> group.names().size()).sum() - PASSED;
         harmed(folder -> {
             dir = folder;

@@ -28,7 +28,7 @@ class PositionFileTest {
     }
 
     @Test
-    void whatWasWrittenIsReadBack() throws IOException {
+    void theLastWrittenPositionIsReadBack() throws IOException {
         try (PositionFile file = open()) {
             assertThat(file.read()).isEmpty();
             assertThat(file.damaged()).isFalse();

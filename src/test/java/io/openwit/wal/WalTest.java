@@ -254,7 +254,7 @@ class WalTest {
     }
 
     @Test
-    void whatWasAdvancedButNotCommittedComesAgain() throws IOException {
+    void aFrameAdvancedPastButNotCommittedIsReplayedAfterACrash() throws IOException {
         open();
         Follower follower = log.follower("handoff", true);
         append(TestBatches.of("a"));
@@ -368,7 +368,7 @@ class WalTest {
     }
 
     @Test
-    void whoHasPassedTheOriginalIsNotGivenTheCopy() throws IOException {
+    void aFollowerThatCommittedAFrameIsNotGivenItsCopyAfterACrash() throws IOException {
         open();
         Follower follower = log.follower("handoff", true);
         append(TestBatches.of("a"));
@@ -711,7 +711,7 @@ class WalTest {
 
     /// A start reads only the parts of segments whose rows have left the dedup window.
     @Test
-    void ofOldSegmentsTheirPartsAreEnough() throws IOException {
+    void oldSegmentsReplayOnlyTheirPartsUnlessTheirHeadsAreDamaged() throws IOException {
         open();
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
@@ -870,7 +870,7 @@ class WalTest {
     }
 
     @Test
-    void whatWasRecycledWhileAFollowerWasReleasedIsNoDamage() throws IOException {
+    void segmentsRecycledWhileAFollowerWasReleasedAreNotDamage() throws IOException {
         open();
         Follower archive = log.follower("archive", true);
         append(TestBatches.ofBytes("archived", 60_000));

@@ -31,7 +31,7 @@ class Utf8Test {
     }
 
     @Test
-    void whatJavasDecoderAcceptsIsValidAndNothingElse() {
+    void theValidatorAcceptsExactlyTheBytesThatJavasDecoderAccepts() {
         Random random = new Random(3);
         for (int first = 0; first < 256; first++) {
             for (int second = 0; second < 256; second++) {

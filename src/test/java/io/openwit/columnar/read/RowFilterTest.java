@@ -63,7 +63,7 @@ class RowFilterTest {
     }
 
     @Test
-    void whatIsKeptCanBeFilteredAgainAndInAnotherCodec() throws Exception {
+    void filteredRowsCanBeFilteredAgainWithAnotherCodec() throws Exception {
         ByteBuffer rows = RandomRows.of(Signal.TRACES, ROWS, 3).seal(new Sealer()).rows();
         BitSet first = new BitSet();
         first.set(100, 200);

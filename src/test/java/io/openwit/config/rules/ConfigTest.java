@@ -197,7 +197,7 @@ class ConfigTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-1MiB", "MiB", "1mib", "9999999999999TiB", "0.3B"})
-    void whatIsNoSizeIsRefused(String text) {
+    void aMalformedSizeIsRefused(String text) {
         assertThatThrownBy(() -> ValueType.bytes(text)).isInstanceOf(IllegalArgumentException.class);
     }
 

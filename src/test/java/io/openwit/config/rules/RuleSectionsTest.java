@@ -226,7 +226,7 @@ class RuleSectionsTest {
     }
 
     @Test
-    void whatIsDroppedOrHashedUnderItsStableNameIsSoUnderItsOldOnes() throws Exception {
+    void dropAndHashRulesAlsoApplyToTheOldNamesOfAnAttribute() throws Exception {
         Normalisation normalisation = book("""
                 normalisation: {semantic_conventions: true, drop: ["url.*"], hash: [client.address]}
                 """).of(ACME, Signal.TRACES).normalisation();

@@ -120,7 +120,7 @@ class SecretsTest {
     }
 
     @Test
-    void whatIsNotListedStaysAsItWasSent() throws Exception {
+    void unlistedAttributesStayAsTheyWereSent() throws Exception {
         rules("drop=pin,head.token hash=mail nested=true");
 
         Map<String, Object> row = store(Encoding.NDJSON, """

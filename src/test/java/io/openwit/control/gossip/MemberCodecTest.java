@@ -43,7 +43,7 @@ class MemberCodecTest {
     }
 
     @Test
-    void whatALaterVersionAddsIsSkipped() throws ProtocolException {
+    void unknownFieldsAndRolesOfALaterVersionAreSkipped() throws ProtocolException {
         String later = "0002" + BYTES.substring(4) + "630003aabbcc" // an unknown field
                 + "030007" + HexFormat.of().formatHex("compact".getBytes(UTF_8));
 

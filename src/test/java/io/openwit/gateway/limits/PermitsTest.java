@@ -148,7 +148,7 @@ class PermitsTest {
     }
 
     @Test
-    void whatJsonBecomesTakesPermitsWhileItIsRead() throws Exception {
+    void transcodedJsonTakesPermitsWhileItIsRead() throws Exception {
         byte[] json = jsonOf(50_000);
         RequestBody other = at.gateway.newBody(TenantId.DEFAULT, "grpc");
         other.write(new byte[MAX_REQUEST], 0, MAX_REQUEST);

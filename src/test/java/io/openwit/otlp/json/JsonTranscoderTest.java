@@ -48,7 +48,7 @@ class JsonTranscoderTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatProtobufSaysInJsonComesOutEqual(Signal signal) throws Exception {
+    void aRequestPrintedAsJsonIsTranscodedToTheSameProtobuf(Signal signal) throws Exception {
         for (int i = 0; i < 400; i++) {
             OtlpJson json = new OtlpJson(new SplittableRandom(SEED + i));
             Message request = json.fill(empty(signal).newBuilderForType(), 9).build();
@@ -305,13 +305,13 @@ class JsonTranscoderTest {
         "{\"severityText\":\"open",
         "{\"severityText\":\"\\",
     })
-    void whatIsNoOtlpIsRefused(String log) {
+    void aMalformedLogRecordIsRefused(String log) {
         assertThatThrownBy(() -> log(log)).isInstanceOf(MalformedRequestException.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "[]", "null", "\"\"", "{", "}", "{}{}", "{} x", "{},", "{\"resourceLogs\":[{}}"})
-    void whatIsNoObjectAloneIsRefused(String text) {
+    void aBodyThatIsNotExactlyOneObjectIsRefused(String text) {
         assertThatThrownBy(() -> transcode(Signal.LOGS, text)).isInstanceOf(MalformedRequestException.class);
     }
 
@@ -534,7 +534,7 @@ class JsonTranscoderTest {
 
     /// Uses the strictest settings of Jackson. Jackson does not check UTF-8 or surrogate pairs.
     @Test
-    void whatIsJsonIsJudgedAsJacksonDoes() throws Exception {
+    void theTranscoderAcceptsTheSameJsonAsJackson() throws Exception {
         JsonFactory jackson = JsonFactory.builder()
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .build();

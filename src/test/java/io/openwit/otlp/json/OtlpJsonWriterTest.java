@@ -103,7 +103,7 @@ class OtlpJsonWriterTest {
     }
 
     @Example
-    void whatIsCutOrTooDeepIsRefused() {
+    void aTruncatedOrTooDeeplyNestedRequestIsRefused() {
         byte[] whole = ExportLogsServiceRequest.newBuilder()
                 .addResourceLogs(ResourceLogs.newBuilder()
                         .addScopeLogs(ScopeLogs.newBuilder()

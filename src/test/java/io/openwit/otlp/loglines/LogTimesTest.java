@@ -79,7 +79,7 @@ class LogTimesTest {
         "20260304050607", "1e999999999", "1e-999999999", "true", "null", "[1772600767]", "{\"a\":1772600767}",
         "{\"$date\":{\"$date\":{\"$date\":1772600767}}}"
     })
-    void whatIsNoMomentIsNoTime(String value) throws Exception {
+    void aValueThatIsNotATimestampGivesNoTime(String value) throws Exception {
         assertThat(read(value)).isEqualTo(LogTimes.NONE);
     }
 }

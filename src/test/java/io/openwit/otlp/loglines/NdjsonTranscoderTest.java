@@ -92,7 +92,7 @@ class NdjsonTranscoderTest {
     }
 
     @Test
-    void whatIsNotWhatItsNameSaysIsAnAttribute() throws Exception {
+    void aKnownFieldWithAnUnusableValueBecomesAnAttribute() throws Exception {
         LogRecord record = record("{\"time\":\"yesterday\",\"trace_id\":\"xyz\",\"span_id\":\"010203040506070g\",\"level\":{\"a\":1},\"service\":3,\"message\":\"a\",\"body\":\"b\"}");
 
         assertThat(record.getTimeUnixNano()).isZero();

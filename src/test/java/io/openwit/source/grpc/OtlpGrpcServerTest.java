@@ -161,7 +161,7 @@ class OtlpGrpcServerTest {
     }
 
     @Test
-    void whatWasClearedOrNotUnderstoodIsToldInPartialSuccess() throws Exception {
+    void clearedTimesAndUnrecognisedRequestsAreReportedInPartialSuccess() throws Exception {
         ExportTraceServiceRequest.Builder request = DoorFixture.traces(2).toBuilder();
         request.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilder(1).setEndTimeUnixNano(-1);
 
@@ -177,7 +177,7 @@ class OtlpGrpcServerTest {
     }
 
     @Test
-    void whatIsNoProtobufIsAnInvalidArgument() throws Exception {
+    void malformedProtobufIsAnInvalidArgument() throws Exception {
         StatusRuntimeException refusal = refusal(Signal.LOGS, TOKEN, "this is no protobuf".getBytes(UTF_8));
 
         assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
@@ -187,7 +187,7 @@ class OtlpGrpcServerTest {
     }
 
     @Test
-    void whoIsNotKnownIsRefusedBeforeTheMessageIsSent() throws Exception {
+    void anUnknownTokenIsRefusedBeforeTheMessageIsSent() throws Exception {
         CompletableFuture<Status> closed = new CompletableFuture<>();
         // Uses a streaming call, because a unary call sends its headers only together with the message.
         ClientCall<byte[], byte[]> call = channel.newCall(

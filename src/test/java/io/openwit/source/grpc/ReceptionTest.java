@@ -38,7 +38,7 @@ class ReceptionTest {
     }
 
     @Test
-    void whatHasArrivedWholeOrWasClosedCountsNoLonger() {
+    void completeOrClosedCallsDoNotCountTowardsTheLimit() {
         Reception whole = call("whole");
         whole.inboundWireSize(90);
         whole.inboundMessageRead(0, 90, 90);

@@ -402,7 +402,7 @@ class OtlpHttpServerTest {
     }
 
     @Test
-    void whatWasClearedOrDroppedIsToldAlthoughNothingWasRejected() throws Exception {
+    void clearedTimesAndDroppedAttributesAreReportedWithoutRejectedRows() throws Exception {
         ExportTraceServiceRequest.Builder request = DoorFixture.traces(2).toBuilder();
         request.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilder(0).setStartTimeUnixNano(5);
 
@@ -442,7 +442,7 @@ class OtlpHttpServerTest {
     }
 
     @Test
-    void whatCannotBeDecodedIsABadRequestWithAStatusInItsContentType() throws Exception {
+    void anUndecodableBodyIsABadRequestWithAStatusInItsContentType() throws Exception {
         HttpResponse<byte[]> protobuf = post(Signal.LOGS, PROTOBUF, "this is no protobuf".getBytes(UTF_8));
         HttpResponse<byte[]> json = post(Signal.LOGS, JSON, "{\"resourceLogs\": [".getBytes(UTF_8));
         HttpResponse<byte[]> protobufAsJson = post(Signal.LOGS, JSON, DoorFixture.request(Signal.LOGS, 1));
@@ -556,7 +556,7 @@ class OtlpHttpServerTest {
     }
 
     @Test
-    void whoIsNotKnownIsRefusedBeforeTheBodyIsSent() throws Exception {
+    void anUnknownTokenIsRefusedBeforeTheBodyIsSent() throws Exception {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(head("nobody's", "Content-Length: 1000000\r\n"));
 

@@ -59,7 +59,7 @@ class DamagedBatchTest {
     }
 
     @Test
-    void whereNobodyNamesTheBatchOneRecordIsPassed() {
+    void oneRecordIsSkippedWhenTheErrorNamesNoBatch() {
         DamagedBatch batch = new DamagedBatch(-1, "", 7, 1_000);
 
         assertThat(batch.isFound()).isTrue();

@@ -58,7 +58,7 @@ class JavaPropertiesTest {
     }
 
     @Test
-    void whatIsTranslatedIsTaken() throws KafkaFailure {
+    void translatedPropertiesAreAcceptedAndUntranslatableOnesRefused() throws KafkaFailure {
         Map<String, Object> theirs = new HashMap<>(JavaProperties.of(Map.of(
                 "metadata.broker.list", "localhost:1", "fetch.wait.max.ms", "5", "topic.metadata.refresh.interval.ms", "6")));
         theirs.put("key.deserializer", ByteArrayDeserializer.class);

@@ -371,7 +371,7 @@ abstract class KafkaSourceTest {
     }
 
     @Test
-    void whatCannotBeUnderstoodBecomesADeadLetterAndHoldsUpNothing() throws Exception {
+    void anUndecodableRecordBecomesADeadLetterAndBlocksNothing() throws Exception {
         broker.create(topic, 1);
         int records = Effort.of(1_000, 10_000);
         List<byte[]> values = new ArrayList<>();
@@ -808,7 +808,7 @@ abstract class KafkaSourceTest {
 
     /// If the group continues at the end, the records that the broker still has are skipped too.
     @Test
-    void whatIsPassedToTheLatestRecordIsNamedToo() throws Exception {
+    void recordsSkippedByAResetToLatestAreReportedAsLost() throws Exception {
         broker.create(topic, 1);
         broker.send(topic, 0, Collections.nCopies(10, DoorFixture.request(Signal.LOGS, 1)));
         broker.admin()
@@ -1370,7 +1370,7 @@ abstract class KafkaSourceTest {
 
     /// A batch that was damaged on the network is intact when it is fetched again.
     @Test
-    void whatCameDamagedIsFetchedAgainBeforeItIsGivenUp() throws Exception {
+    void aDamagedBatchIsFetchedAgainBeforeItIsSkipped() throws Exception {
         broker.create(topic, 1);
         broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1)));
         broker.damage(topic, 0, 0);
@@ -1650,7 +1650,7 @@ abstract class KafkaSourceTest {
 
     /// The node recognises repeated records for an hour, which may be over by then.
     @Test
-    void whatIsStoredBehindARecordThatHoldsItsPartitionUpIsNotReadAgainAfterARestart() throws Exception {
+    void recordsStoredBehindABlockingRecordAreNotReadAgainAfterARestart() throws Exception {
         letters = new InputLetters(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 0, door.telemetry);
         broker.create(topic, 1);
         broker.send(topic, 0, List.of("\n\177poison".getBytes(UTF_8)));

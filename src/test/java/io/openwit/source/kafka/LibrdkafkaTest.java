@@ -12,7 +12,7 @@ class LibrdkafkaTest extends KafkaSourceTest {
     }
 
     @Test
-    void ofANameOfApachesClientItSaysItsOwn() {
+    void anErrorNamesTheLibrdkafkaEquivalentOfAJavaClientProperty() {
         needClient();
 
         assertThatThrownBy(() -> KafkaClients.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))

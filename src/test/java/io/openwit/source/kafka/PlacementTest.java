@@ -48,7 +48,7 @@ class PlacementTest {
     }
 
     @Test
-    void whatTheGroupKnowsToBeSettledIs() {
+    void offsetsThatTheGroupCommittedAsSettledStaySettled() {
         PartitionWork work = begin(new Range(0, 201));
 
         assertThat(stateWhenItComes(work, 100)).isEqualTo(State.NEW);
@@ -67,7 +67,7 @@ class PlacementTest {
     }
 
     @Test
-    void ofWhatRetentionHasDroppedOnlyTheUnsettledIsLost() {
+    void onlyUnsettledRecordsCountAsLostWhenRetentionDropsThem() {
         PartitionWork work = begin(new Range(150, 201));
 
         assertThat(door.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 100 to 100 are lost");

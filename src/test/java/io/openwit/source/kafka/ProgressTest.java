@@ -25,7 +25,7 @@ class ProgressTest {
     }
 
     @Test
-    void whoeverReadsOnKnowsWhatIsSettledBehindTheFirstThatIsNot() {
+    void theNextConsumerKnowsTheSettledOffsetsBehindAnUnsettledOne() {
         Offsets offsets = offsets(100);
         offsets.set(100, State.WAITING);
         settle(offsets, 101, 105);
@@ -47,7 +47,7 @@ class ProgressTest {
     }
 
     @Test
-    void whatIsSettledIsKnownThoughTheRecordsBeforeItAreGone() {
+    void settledOffsetsStayKnownWhenEarlierRecordsAreGone() {
         Offsets offsets = offsets(100);
         offsets.set(100, State.WAITING);
         settle(offsets, 101, 105);

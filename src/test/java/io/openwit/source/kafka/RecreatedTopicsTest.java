@@ -83,7 +83,7 @@ class RecreatedTopicsTest {
     }
 
     @Test
-    void soIsAPartitionThatHadNoPlaceYet() throws Exception {
+    void anUnplacedPartitionOfARecreatedTopicIsReadFromItsBeginning() throws Exception {
         begin();
         say("one");
         say("other");
@@ -116,7 +116,7 @@ class RecreatedTopicsTest {
     }
 
     @Test
-    void whatItsEndHasToldIsNotDoneTwice() throws Exception {
+    void aRecreationDetectedByTheEndOffsetDoesNotRewindTwice() throws Exception {
         placement = placement(true);
         topics = new RecreatedTopics(client, partitions, placement, 0);
         begin();
@@ -130,7 +130,7 @@ class RecreatedTopicsTest {
     }
 
     @Test
-    void norIsWhatItsEndTellsWhileTheBrokersAreAsked() throws Exception {
+    void aRecreationDetectedDuringAMetadataLookupDoesNotRewindTwice() throws Exception {
         placement = placement(true);
         topics = new RecreatedTopics(client, partitions, placement, 0);
         begin();
@@ -178,7 +178,7 @@ class RecreatedTopicsTest {
 
     /// While another member had the partition, the topic may have been created again and read.
     @Test
-    void whatComesBackFromAnotherGoesOnWhereThatWas() throws Exception {
+    void aReassignedPartitionResumesAtTheOtherConsumersOffset() throws Exception {
         begin();
         say("one");
         topics.forget(List.of(PARTITION));

@@ -78,7 +78,7 @@ class BatchFilterTest {
     }
 
     @Test
-    void whatWasAddedIsKnownAndNothingElseInAnyOrder() throws Exception {
+    void exactlyTheAddedIdsAreKnownInAnyOrderOfInsertion() throws Exception {
         long seed = 5;
         Random random = new Random(seed);
         BatchFilter known = open();

@@ -16,7 +16,7 @@ class BatchRangesTest {
     }
 
     @Test
-    void whatWasAddedIsKnownAndNothingElseInAnyOrder() {
+    void exactlyTheAddedIdsAreKnownInAnyOrderOfInsertion() {
         long seed = 4;
         Random random = new Random(seed);
         BatchRanges ranges = new BatchRanges();

@@ -153,7 +153,7 @@ class LanderTest {
     }
 
     @Test
-    void whatWaitsTogetherTakesOneForceHoweverManyBatchesItIs() throws Exception {
+    void anyNumberOfWaitingBatchesShareOneForce() throws Exception {
         try (Lander lander = lander()) {
             List<Lander.Verdict> verdicts = new ArrayList<>();
             ByteBuffer sealed = SealedLogs.of("acme", 1, "a");

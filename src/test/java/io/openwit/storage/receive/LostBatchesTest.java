@@ -58,7 +58,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void whatRetentionMayHaveDroppedIsNotMissed() throws Exception {
+    void batchesThatRetentionMayHaveDroppedRaiseNoAlarm() throws Exception {
         try (RunningStorage storage = RunningStorage.start(withRetention(dir))) {
             put(storage, 1, 0);
             storage.convertAll();

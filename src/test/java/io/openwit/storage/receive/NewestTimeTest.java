@@ -34,7 +34,7 @@ class NewestTimeTest {
 
     @ParameterizedTest
     @EnumSource
-    void itIsTheTimeThatArrowFindsInTheOpenedRows(Signal signal) throws Exception {
+    void theNewestTimeIsTheOneThatArrowFindsInTheOpenedRows(Signal signal) throws Exception {
         long seed = System.nanoTime();
         SplittableRandom random = new SplittableRandom(seed);
         try (RootAllocator allocator = new RootAllocator()) {

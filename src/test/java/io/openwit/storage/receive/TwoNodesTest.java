@@ -92,7 +92,7 @@ class TwoNodesTest {
     }
 
     @Test
-    void itIsStoredOnceWhicheverCopyComesFirst() throws Exception {
+    void aBatchFromTwoNodesIsStoredOnceWhicheverCopyComesFirst() throws Exception {
         for (Between between : Between.values()) {
             StorageConfig config = RunningStorage.eager(dir.resolve(between.name()));
             RunningStorage storage = RunningStorage.start(config);
@@ -119,7 +119,7 @@ class TwoNodesTest {
     }
 
     @Test
-    void itIsStoredOnceIfBothCopiesComeAtTheSameTime() throws Exception {
+    void aBatchFromTwoNodesIsStoredOnceIfBothCopiesComeAtTheSameTime() throws Exception {
         int batches = 100;
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir));
                 RawPut first = storage.put().schema(Signal.LOGS);

@@ -23,7 +23,7 @@ class QueryDuringConversionTest {
     Path dir;
 
     @Test
-    void whatWasAnsweredIsCountedOnceWhileRowsMoveToParquet() throws Exception {
+    void acknowledgedRowsAreCountedOnceWhileTheyMoveToParquet() throws Exception {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir)).convert();
                 RawPut put = storage.put().schema(Signal.LOGS)) {
             int queries = 0;

@@ -193,7 +193,7 @@ class SqlGuardTest {
                 "select * from json_execute_serialized_sql('{}')",
                 "select 1; attach '/tmp/x.db'"
             })
-    void whatIsNotAReadOfTheViewsIsRefusedWithOneLine(String sql) {
+    void anyStatementButAReadOfTheViewsIsRefusedWithOneLine(String sql) {
         assertThatThrownBy(() -> storage.json(sql.replace("PARQUET", othersFile.toString()), ACME))
                 .isInstanceOfSatisfying(QueryFailedException.class, refusal -> {
                     assertThat(refusal.reason()).isEqualTo(Reason.FORBIDDEN);
@@ -203,7 +203,7 @@ class SqlGuardTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"select 1; select 2", "selec 1", "select $1", "select ?", "", ";", "-- nothing", "select \0"})
-    void whatIsNoStatementIsRefusedWithOneLine(String sql) {
+    void textThatIsNotOneValidStatementIsRefusedWithOneLine(String sql) {
         assertThatThrownBy(() -> storage.json(sql, ACME))
                 .isInstanceOfSatisfying(QueryFailedException.class, refusal -> {
                     assertThat(refusal.reason()).isEqualTo(Reason.INVALID);
@@ -305,7 +305,7 @@ class SqlGuardTest {
                 "select count(*) from logs;",
                 "-- how many\nselect count(*) /* rows */ from logs"
             })
-    void whatAUserWouldAskIsAnswered(String sql) throws QueryFailedException {
+    void ordinaryQueriesAreAnswered(String sql) throws QueryFailedException {
         assertThat(storage.number(sql.startsWith("select 8") ? "select 8::bigint" : sql, ACME)).isEqualTo(8);
     }
 
