@@ -469,8 +469,8 @@ class OtlpReaderTest {
     @ValueSource(ints = {2, 1_000})
     void scopeAndSchemaUrlAreFoundWhereverTheyStand(int records) throws Exception {
         ExportLogsServiceRequest usual = logs(manyLogs(records));
-        ScopeLogs its = usual.getResourceLogs(0).getScopeLogs(0);
-        ByteString scope = its.getScope().toByteString();
+        ScopeLogs scopeLogs = usual.getResourceLogs(0).getScopeLogs(0);
+        ByteString scope = scopeLogs.getScope().toByteString();
         ByteString shortUrl = ByteString.copyFromUtf8("https://s");
         String longUrl = "https://s/" + "x".repeat(200);
 
@@ -524,9 +524,9 @@ class OtlpReaderTest {
 
     /// The bytes of two messages one after another are a message with the fields of both.
     private static byte[] withBetweenRows(int records) {
-        ScopeLogs its = logs(manyLogs(records)).getResourceLogs(0).getScopeLogs(0);
-        ByteString first = its.toBuilder().clearScope().setSchemaUrl("https://s").build().toByteString();
-        ByteString second = its.toBuilder().clearSchemaUrl().build().toByteString();
+        ScopeLogs scopeLogs = logs(manyLogs(records)).getResourceLogs(0).getScopeLogs(0);
+        ByteString first = scopeLogs.toBuilder().clearScope().setSchemaUrl("https://s").build().toByteString();
+        ByteString second = scopeLogs.toBuilder().clearSchemaUrl().build().toByteString();
         return message(1, message(2, first.concat(second)).toByteString()).toByteArray();
     }
 

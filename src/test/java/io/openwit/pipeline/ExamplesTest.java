@@ -97,7 +97,7 @@ class ExamplesTest {
             String home = System.getProperty("java.home");
             builder.environment().put("JAVA_HOME", home);
             // Maven and the exporter end before an optimising compiler would pay off.
-            builder.environment().merge("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC", (its, ours) -> its + " " + ours);
+            builder.environment().merge("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC", (inherited, ours) -> inherited + " " + ours);
             builder.environment().merge("PATH", home + "/bin", (path, java) -> java + ":" + path);
             process = builder.start();
         }

@@ -59,8 +59,8 @@ public final class StoredFiles {
             try (ResultSet rows = statement.executeQuery("describe select * from " + rows(like))) {
                 while (rows.next()) {
                     String type = rows.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS");
-                    String its = zoned ? type.replace("TIMESTAMP_NS", "TIMESTAMPTZ_NS") : type;
-                    columns.add(rows.getString(1) + "::" + its + " as " + rows.getString(1));
+                    String columnType = zoned ? type.replace("TIMESTAMP_NS", "TIMESTAMPTZ_NS") : type;
+                    columns.add(rows.getString(1) + "::" + columnType + " as " + rows.getString(1));
                 }
             }
             StringJoiner pairs = new StringJoiner(", ", "{", "}");

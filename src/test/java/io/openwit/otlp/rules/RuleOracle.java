@@ -45,8 +45,8 @@ final class RuleOracle {
         List<Named> named = new ArrayList<>();
         Set<String> required = new HashSet<>();
         if (schema != null) {
-            schema.attributes().forEach((key, its) -> {
-                if (its.required()) {
+            schema.attributes().forEach((key, declared) -> {
+                if (declared.required()) {
                     required.add(key);
                 }
             });

@@ -111,9 +111,9 @@ class RuledRowsTest {
         rows.forEach((number, row) ->
                 scopes.computeIfAbsent(number / rowsPerScope, _ -> new LinkedHashMap<>()).put(number, row));
         ByteArrayOutputStream request = new ByteArrayOutputStream();
-        scopes.forEach((scope, its) -> {
+        scopes.forEach((scope, scopeRows) -> {
             byte[] version = ("v" + scope % 10 + "2").getBytes(UTF_8);
-            request.writeBytes(OtlpRequests.replaced(request(signal, its).toByteArray(), "1.2".getBytes(UTF_8), version));
+            request.writeBytes(OtlpRequests.replaced(request(signal, scopeRows).toByteArray(), "1.2".getBytes(UTF_8), version));
         });
         return request.toByteArray();
     }

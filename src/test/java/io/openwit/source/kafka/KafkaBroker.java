@@ -39,7 +39,7 @@ public final class KafkaBroker extends BrokerProcess {
     /// @param directory an empty directory
     public KafkaBroker(Path directory) throws IOException, InterruptedException {
         int secured = freePort();
-        Certificate its = Certificate.in(Files.createDirectory(directory.resolve("login")));
+        Certificate loginCertificate = Certificate.in(Files.createDirectory(directory.resolve("login")));
         super(directory, ",LOGIN://127.0.0.1:" + secured, """
                 log.cleaner.backoff.ms=100
                 transaction.state.log.replication.factor=1
@@ -53,10 +53,10 @@ public final class KafkaBroker extends BrokerProcess {
                 listener.name.login.ssl.keystore.type=PKCS12
                 listener.name.login.ssl.keystore.location=%s
                 listener.name.login.ssl.keystore.password=%s
-                """.formatted(its.store(), Certificate.PASSWORD));
+                """.formatted(loginCertificate.store(), Certificate.PASSWORD));
         this.directory = directory;
         loginPort = secured;
-        certificate = its;
+        certificate = loginCertificate;
     }
 
     /// Lends the one broker of this JVM, which starts with the first call and stops when the JVM ends.

@@ -1679,7 +1679,7 @@ abstract class KafkaSourceTest {
             @Override
             public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
                 Map<Partition, Progress> told = new HashMap<>(progress);
-                told.replaceAll((_, its) -> its.behind().isEmpty() ? its : new Progress(its.next(), "x".repeat(5_000)));
+                told.replaceAll((_, sent) -> sent.behind().isEmpty() ? sent : new Progress(sent.next(), "x".repeat(5_000)));
                 tooLong.addAndGet(told.equals(progress) ? 0 : 1);
                 super.commit(told, wait);
             }
