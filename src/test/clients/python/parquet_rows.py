@@ -13,7 +13,6 @@ import sys
 
 os.environ["POLARS_VERBOSE"] = "1"
 
-import polars
 import pyarrow as pa
 import pyarrow.dataset
 import pyarrow.parquet
@@ -35,6 +34,8 @@ def rows_of_pyarrow(file, between):
 
 
 def rows_of_polars(file, between):
+    import polars  # The import takes long, and pyarrow does not need it.
+
     rows = polars.scan_parquet(file, hive_partitioning=False)
     if between:
         column, least, most = between
