@@ -22,6 +22,11 @@ public final class BenchTable {
         this.title = title;
     }
 
+    /// Formats a text of a table. Its numbers look the same in every locale.
+    static String format(String form, Object... values) {
+        return String.format(Locale.ROOT, form, values);
+    }
+
     /// Adds a result without a target: a limit of the machine, or a value to compare with.
     void add(String what, String figure) {
         lines.add(new Line(what, figure, "", ""));
@@ -41,9 +46,9 @@ public final class BenchTable {
         int targetWidth = lines.stream().mapToInt(line -> line.target.length()).max().orElse(1);
         String form = "%-" + whatWidth + "s   %-" + figureWidth + "s   %-" + Math.max(6, targetWidth) + "s   %s";
         out.println(title);
-        out.println(String.format(Locale.ROOT, form, "", "measured", "target", "").stripTrailing());
+        out.println(format(form, "", "measured", "target", "").stripTrailing());
         for (Line line : lines) {
-            out.println(String.format(Locale.ROOT, form, line.what, line.figure, line.target, line.verdict)
+            out.println(format(form, line.what, line.figure, line.target, line.verdict)
                     .stripTrailing());
         }
         out.println();

@@ -1,5 +1,7 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
+
 import com.sun.management.ThreadMXBean;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.model.Batch;
@@ -65,20 +67,20 @@ public final class DecodeBench {
         String name = signal.label();
         table.add(
                 name + ": read into columns, fingerprints included",
-                WalBench.format("%,.0f ns a row, %,.0f rows/s", reading, 1e9 / reading),
-                WalBench.format("<= %,.0f ns", target),
+                format("%,.0f ns a row, %,.0f rows/s", reading, 1e9 / reading),
+                format("<= %,.0f ns", target),
                 reading <= target);
-        table.add("  allocated", WalBench.format("%.2f B a row", allocated), "<= 1 B", allocated <= 1);
+        table.add("  allocated", format("%.2f B a row", allocated), "<= 1 B", allocated <= 1);
         double rules = new RulesBench(clocks, time.multipliedBy(2)).nanosPerRow(signal, requests, ROWS);
         table.add(
                 "  more with 20 declared and 20 renamed attributes",
-                WalBench.format("%.0f ns of CPU time a row", rules),
+                format("%.0f ns of CPU time a row", rules),
                 "<= 60 ns",
                 rules <= 60);
-        table.add("  sealed with LZ4", WalBench.format("%,.0f ns a row", sealing));
+        table.add("  sealed with LZ4", format("%,.0f ns a row", sealing));
         table.add(
-                "  sealed, of " + WalBench.format("%,.0f B of OTLP a row", otlp / ROWS),
-                WalBench.format("%.1f times smaller", otlp / sealed.rows().remaining()));
+                "  sealed, of " + format("%,.0f B of OTLP a row", otlp / ROWS),
+                format("%.1f times smaller", otlp / sealed.rows().remaining()));
     }
 
     private double nanosPerRow(Runnable batch) {

@@ -1,28 +1,21 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
 import static java.util.Objects.requireNonNull;
 
 import com.sun.management.ThreadMXBean;
-import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
-import io.openwit.config.rules.ConfigRules;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadOptions.Protocol;
-import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.node.KafkaComponent;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.SystemClocks;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -30,8 +23,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -64,7 +55,6 @@ public final class KafkaBench {
     private final BenchDirectory directory;
     private final Duration time;
     private final Consumer<String> progress;
-    private final SecureRandom random = new SecureRandom();
 
     private enum Door {
         HTTP("OTLP/HTTP"),
@@ -137,24 +127,24 @@ public final class KafkaBench {
     }
 
     private static BenchTable table(Map<Door, Reading> costs) {
-        BenchTable table = new BenchTable(WalBench.format(
+        BenchTable table = new BenchTable(format(
                 "a node that sends to an endpoint that only answers; logs, %,d per request", ROWS_PER_REQUEST));
         double http = requireNonNull(costs.get(Door.HTTP)).rowsPerCpuSecond();
         costs.forEach((door, cost) -> {
-            table.add(door.label, WalBench.format("%,.0f rows/s", cost.rows * 1e9 / cost.nanos));
-            String cpu = WalBench.format(
+            table.add(door.label, format("%,.0f rows/s", cost.rows * 1e9 / cost.nanos));
+            String cpu = format(
                     "%,.0f rows per CPU second, %.2f µs a"
                             + " row", cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
             long bytes = cost.bytes / cost.rows;
             if (door == Door.HTTP) {
                 table.add("  CPU of the node", cpu);
-                table.add("  allocated on its heap", WalBench.format("%d B a row", bytes));
+                table.add("  allocated on its heap", format("%d B a row", bytes));
                 return;
             }
             double share = cost.rowsPerCpuSecond() / http;
-            table.add("  CPU of the node", cpu + WalBench.format(", %.0f %% of HTTP's", share * 100),
-                    WalBench.format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
-            String heap = WalBench.format("%d B a row, %d of them by the door", bytes, cost.doorBytes / cost.rows);
+            table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100),
+                    format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
+            String heap = format("%d B a row, %d of them by the door", bytes, cost.doorBytes / cost.rows);
             if (door == Door.LIBRDKAFKA) {
                 table.add("  allocated on its heap", heap, BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
             } else {
@@ -167,14 +157,8 @@ public final class KafkaBench {
     private Reading measure(Door door, int round, BrokerProcess broker, AnsweringEndpoint storage)
             throws CommandException, ConfigException, IOException, InterruptedException {
         String name = door.name().toLowerCase(Locale.ROOT) + "-" + round;
-        List<String> settings = new ArrayList<>(List.of(
-                "node.id=bench",
-                "node.data_dir=" + directory.resolve(name),
-                "ingestion.grpc.port=0",
-                "ingestion.http.port=0",
-                "ingest_node.port=0",
-                "handoff.flight.endpoint=grpc://127.0.0.1:" + storage.port(),
-                "admin.port=0"));
+        List<String> settings = new ArrayList<>();
+        settings.add("handoff.flight.endpoint=grpc://127.0.0.1:" + storage.port());
         if (door != Door.HTTP) {
             fill(broker, new TenantId(name));
             settings.addAll(List.of(
@@ -184,57 +168,40 @@ public final class KafkaBench {
                     "ingestion.kafka.group_id=" + name,
                     "ingestion.kafka.topics=[{pattern: \"otlp_{signal}_" + name + "\"}]"));
         }
-        Config config = ConfigRules.read(Optional.empty(), settings, Optional.empty(), System::getenv);
-        NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
-        try {
+        try (WholeNode node = new WholeNode(directory.resolve(name), settings)) {
             node.start();
             if (door != Door.HTTP) {
-                return watch(node, null);
+                return watch(node.runtime(), null);
             }
-            Process load = load(String.valueOf(node.doors().get("http")));
+            Process load = node.loadFromProcess(
+                    program,
+                    Protocol.HTTP,
+                    "--rows-per-request=" + ROWS_PER_REQUEST,
+                    "--connections=" + CONNECTIONS,
+                    "--duration=" + time.toSeconds() + "s");
             try {
-                return watch(node, load);
+                return watch(node.runtime(), load);
             } finally {
                 load.destroyForcibly();
             }
         } finally {
-            node.stop();
             BenchDirectory.remove(directory.resolve(name));
         }
     }
 
-    private void fill(BrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
+    private static void fill(BrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
         broker.create("otlp_logs_" + tenant, PARTITIONS);
-        LoadOptions options = LoadOptions.to(broker.address(), Protocol.KAFKA)
+        LoadOptions.Builder options = LoadOptions.to(broker.address(), Protocol.KAFKA)
                 .signals(Signal.LOGS)
                 .tenant(tenant)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
-                .duration(LIMIT)
-                .seed(random.nextLong())
-                .build();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-                LoadRun run = new LoadRun(options, new SystemClocks(), threads, random)) {
-            run.start();
-            run.await(LIMIT);
+                .duration(LIMIT);
+        try (BenchLoad load = new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor())) {
+            load.run().start();
+            load.run().await(LIMIT);
         }
-    }
-
-    private Process load(String address) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        program.getName(),
-                        "load",
-                        "--target=http://" + address,
-                        "--rows-per-request=" + ROWS_PER_REQUEST,
-                        "--connections=" + CONNECTIONS,
-                        "--duration=" + time.toSeconds() + "s")
-                .redirectErrorStream(true)
-                .redirectOutput(Redirect.DISCARD)
-                .start();
     }
 
     /// Waits until all rows are in the WAL and sent on.

@@ -1,7 +1,9 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
+
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.bench.BenchNode.Behind;
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.metastore.BatchTables;
 import io.openwit.metastore.EmbeddedPostgresServer;
 import io.openwit.metastore.MetadataDatabase;
@@ -44,7 +46,7 @@ final class MetadataRate {
     void run(BenchTable table) throws IOException, InterruptedException, CommandException {
         progress.accept("batches into Postgres");
         directory.require(2 * GIB);
-        try (BenchNode node = BenchNode.open(directory.resolve("metadata"), Behind.STANDING, GIB, true, clocks);
+        try (WalNode node = WalNode.open(directory.resolve("metadata"), Behind.STANDING, GIB, true, clocks);
                 EmbeddedPostgresServer postgres = EmbeddedPostgresServer.start(
                         directory.resolve("postgres"),
                         MetadataComponent.binariesCache(directory.resolve("postgres-binaries")),
@@ -66,8 +68,8 @@ final class MetadataRate {
             double perSecond = tell(node, follower, metastore, WARMING_BATCHES, BATCHES);
             table.add(
                     "batches into the embedded Postgres",
-                    WalBench.format("%,.0f batches/s", perSecond),
-                    WalBench.format(">= %,d/s", MIN_PER_SECOND),
+                    format("%,.0f batches/s", perSecond),
+                    format(">= %,d/s", MIN_PER_SECOND),
                     perSecond >= MIN_PER_SECOND);
         } catch (MetastoreConfigException e) {
             throw new IllegalStateException("the address of the embedded Postgres was refused", e);
@@ -80,7 +82,7 @@ final class MetadataRate {
     /// Appends batches to the WAL, and then writes them to Postgres.
     ///
     /// @return batches per second that Postgres took
-    private double tell(BenchNode node, Follower follower, Metastore metastore, long first, int batches)
+    private double tell(WalNode node, Follower follower, Metastore metastore, long first, int batches)
             throws InterruptedException, CommandException {
         Batch small = BenchBatches.ofNoise(2, 1 << 10);
         WalBench.checkAnswered(new Producers(PRODUCERS, clocks)

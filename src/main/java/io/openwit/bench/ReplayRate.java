@@ -1,7 +1,9 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
+
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.bench.BenchNode.Behind;
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.FlightEndpoint;
@@ -58,12 +60,12 @@ final class ReplayRate {
 
     /// Sends batches at an even rate on the caller's thread.
     private final class Traffic {
-        private final BenchNode node;
+        private final WalNode node;
         private final Batch batch;
         private final long began = clocks.monotonicNanos();
         private long sent;
 
-        private Traffic(BenchNode node, Batch batch) {
+        private Traffic(WalNode node, Batch batch) {
             this.node = node;
             this.batch = batch;
         }
@@ -100,15 +102,15 @@ final class ReplayRate {
         replay(away, batch);
         Replay replay = replay(away, batch);
         table.add(
-                WalBench.format("replay of %d s at %,d rows/s, with the same load going"
+                format("replay of %d s at %,d rows/s, with the same load going"
                         + " on", away.toSeconds(), ROWS_PER_SECOND),
-                WalBench.format(
+                format(
                         "%.1f times as fast, %.1f M rows/s", replay.times, replay.times * ROWS_PER_SECOND / 1e6),
                 ">= 3 times",
                 replay.times >= MIN_TIMES);
         table.add(
                 "  CPU of the sender's threads",
-                WalBench.format("%.0f ns a row", replay.senderNanosPerRow),
+                format("%.0f ns a row", replay.senderNanosPerRow),
                 "<= 125 ns",
                 replay.senderNanosPerRow <= MAX_SENDER_NANOS);
     }
@@ -116,7 +118,7 @@ final class ReplayRate {
     private Replay replay(Duration backlog, Batch batch) throws IOException, CommandException {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         Loops loops = new Loops(telemetry.alarms(), Duration.ofSeconds(1));
-        try (BenchNode node = BenchNode.open(directory.resolve("replay"), Behind.STANDING, 3 * GIB, true, clocks);
+        try (WalNode node = WalNode.open(directory.resolve("replay"), Behind.STANDING, 3 * GIB, true, clocks);
                 AnsweringEndpoint endpoint = new AnsweringEndpoint()) {
             Follower follower = node.node().log().follower("handoff", true);
             Traffic traffic = new Traffic(node, batch);

@@ -1,6 +1,8 @@
 package io.openwit.bench;
 
-import io.openwit.bench.BenchNode.Behind;
+import static io.openwit.bench.BenchTable.format;
+
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.disk.FileDisk;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
@@ -42,9 +44,9 @@ final class StartTimes {
     /// @param wantedBytes of the WAL; the backlog is smaller if the volume has less room, and the table says so
     void run(BenchTable table, long wantedBytes) throws IOException, InterruptedException, CommandException {
         long bytes = Math.min(wantedBytes, directory.room() - SCAN_SPARE_BYTES);
-        directory.require(4 * BenchNode.SEGMENT_BYTES);
+        directory.require(4 * WalNode.SEGMENT_BYTES);
         Path path = directory.resolve("start");
-        String size = WalBench.format("%.1f GB", bytes / 1e9);
+        String size = format("%.1f GB", bytes / 1e9);
         progress.accept("a backlog of " + size);
         build(path, bytes);
         long logBytes = bytesOf(path.resolve("wal"), ".wal");
@@ -65,7 +67,7 @@ final class StartTimes {
         double perSecond = logBytes / scan.seconds;
         table.add(
                 "  heads files lost, a full scan",
-                text(scan) + WalBench.format(", %.1f GB of WAL a second", perSecond / 1e9),
+                text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9),
                 ">= 2 GB/s",
                 perSecond >= MIN_SCAN_BYTES_PER_SECOND);
         progress.accept("every checksum of the backlog");
@@ -74,13 +76,13 @@ final class StartTimes {
         double seconds = (clocks.monotonicNanos() - began) / 1e9;
         table.add(
                 "  wal verify, every byte",
-                WalBench.format("%.1f GB/s%s", logBytes / seconds / 1e9, whole ? "" : ", DAMAGED"));
+                format("%.1f GB/s%s", logBytes / seconds / 1e9, whole ? "" : ", DAMAGED"));
         BenchDirectory.remove(path);
     }
 
     private void build(Path path, long bytes) throws IOException, InterruptedException, CommandException {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS_PER_BATCH, ROWS_PER_REQUEST);
-        BenchNode node = BenchNode.open(path, Behind.STANDING, bytes + SCAN_SPARE_BYTES, true, clocks);
+        WalNode node = WalNode.open(path, Behind.STANDING, bytes + SCAN_SPARE_BYTES, true, clocks);
         Producers.Result result = new Producers(PRODUCERS, clocks)
                 .run(
                         node.node(),
@@ -94,7 +96,7 @@ final class StartTimes {
     /// Opens the node, and leaves it as a killed process does.
     private Start start(Path path) throws IOException {
         long began = clocks.monotonicNanos();
-        BenchNode node = BenchNode.open(path, Behind.STANDING, Long.MAX_VALUE, true, clocks);
+        WalNode node = WalNode.open(path, Behind.STANDING, Long.MAX_VALUE, true, clocks);
         double seconds = (clocks.monotonicNanos() - began) / 1e9;
         long read = node.disk().read.sum();
         node.abandon();
@@ -102,7 +104,7 @@ final class StartTimes {
     }
 
     private static String text(Start start) {
-        return WalBench.format("%.2f s, %,d MiB read", start.seconds, start.bytesRead >> 20);
+        return format("%.2f s, %,d MiB read", start.seconds, start.bytesRead >> 20);
     }
 
     private static long bytesOf(Path directory, String suffix) throws IOException {

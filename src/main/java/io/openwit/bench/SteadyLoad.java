@@ -1,5 +1,7 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
+
 import io.openwit.load.LoadOptions;
 import io.openwit.model.TenantId;
 import java.util.stream.IntStream;
@@ -45,7 +47,7 @@ public record SteadyLoad(double rowsPerSecond, int tenants) {
     String words() {
         return (hasNoRate()
                         ? "as many rows as storage keeps up with"
-                        : WalBench.format("%,.0f rows/s sent", rowsPerSecond))
-                + (tenants == 1 ? "" : WalBench.format(", from %,d tenants", tenants));
+                        : format("%,.0f rows/s sent", rowsPerSecond))
+                + (tenants == 1 ? "" : format(", from %,d tenants", tenants));
     }
 }

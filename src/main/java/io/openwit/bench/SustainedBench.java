@@ -1,16 +1,14 @@
 package io.openwit.bench;
 
+import io.openwit.config.ConfigKeys;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
-import io.openwit.node.NodeRuntime;
-import io.openwit.process.SystemClocks;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /// The part of `bench pipeline` that measures how many rows a node can take permanently. The WAL takes more rows than
@@ -34,43 +32,38 @@ final class SustainedBench {
     /// always has work.
     private static final int MAX_FILES_BEHIND = 4;
 
-    private final NodeRuntime node;
+    private final WholeNode node;
     private final BenchDirectory directory;
     private final Duration time;
     private final SteadyLoad steady;
     private final long maxBacklogRows;
 
     /// @param node has been started, and has no backlog
-    /// @param rowsPerFile rows after which the node closes a landing file
-    SustainedBench(NodeRuntime node, BenchDirectory directory, Duration time, SteadyLoad steady, long rowsPerFile) {
+    SustainedBench(WholeNode node, BenchDirectory directory, Duration time, SteadyLoad steady) {
         this.node = node;
         this.directory = directory;
         this.time = time;
         this.steady = steady;
-        maxBacklogRows = MAX_FILES_BEHIND * rowsPerFile;
+        maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(ConfigKeys.STORAGE_FLUSH_ROWS);
     }
 
     BenchTable run() throws IOException, InterruptedException {
-        SecureRandom random = new SecureRandom();
         // The load lasts longer than the measurement, which ends it.
-        LoadOptions options = steady.applyTo(LoadOptions.to("http://" + node.doors().get("http"), Protocol.HTTP))
-                .signals(SIGNAL)
-                .duration(time.multipliedBy(2))
-                .seed(random.nextLong())
-                .build();
-        try (ExecutorService threads = Executors.newCachedThreadPool(
-                        Thread.ofPlatform().name(LOAD_THREAD, 0).daemon(true).factory());
-                LoadRun load = new LoadRun(options, new SystemClocks(), threads, random)) {
+        LoadOptions.Builder options =
+                steady.applyTo(node.loadOver(Protocol.HTTP)).signals(SIGNAL).duration(time.multipliedBy(2));
+        ThreadFactory threads = Thread.ofPlatform().name(LOAD_THREAD, 0).daemon(true).factory();
+        try (BenchLoad sender = new BenchLoad(options, Executors.newCachedThreadPool(threads))) {
+            LoadRun load = sender.run();
             long began = System.nanoTime();
             load.start();
             Duration settling = time.dividedBy(SETTLING_PART);
             await(load, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
             ThreadShares cpu = new ThreadShares();
-            Readings readings = new Readings(NodeReading.of(node, SIGNAL));
+            Readings readings = new Readings(NodeReading.of(node.runtime(), SIGNAL));
             boolean hasRoom = true;
             while (hasRoom && System.nanoTime() - began < time.toNanos()) {
                 await(load, PAUSE);
-                readings.add(NodeReading.of(node, SIGNAL));
+                readings.add(NodeReading.of(node.runtime(), SIGNAL));
                 cpu.look();
                 hasRoom = directory.room() > 0;
             }
@@ -83,7 +76,7 @@ final class SustainedBench {
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {
-                load.hold(NodeReading.backlogRows(node, SIGNAL) > maxBacklogRows);
+                load.hold(NodeReading.backlogRows(node.runtime(), SIGNAL) > maxBacklogRows);
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }

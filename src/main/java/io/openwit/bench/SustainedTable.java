@@ -1,5 +1,7 @@
 package io.openwit.bench;
 
+import static io.openwit.bench.BenchTable.format;
+
 import io.openwit.bench.ThreadShares.ThreadKind;
 import io.openwit.load.LoadCounts;
 import io.openwit.load.LoadReport;
@@ -147,9 +149,5 @@ record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long
     private double perByte(ToLongFunction<NodeReading> written, ToLongFunction<NodeReading> rows) {
         double bytesPerRow = load.total().bytesAcknowledged() / (double) load.total().rowsAcknowledged();
         return readings.growth(written) / (bytesPerRow * readings.growth(rows));
-    }
-
-    private static String format(String form, Object... values) {
-        return WalBench.format(form, values);
     }
 }

@@ -1,8 +1,8 @@
 package io.openwit.bench;
 
-import io.openwit.config.Config;
+import static io.openwit.bench.BenchTable.format;
+
 import io.openwit.config.ConfigException;
-import io.openwit.config.rules.ConfigRules;
 import io.openwit.gateway.access.Token;
 import io.openwit.load.Latency;
 import io.openwit.load.LoadOptions;
@@ -10,20 +10,13 @@ import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.load.LoadReport;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
-import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.SystemClocks;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -53,7 +46,7 @@ public final class TenantsBench implements AutoCloseable {
     private static final long LOOK_MILLIS = 20;
 
     private final Class<?> program;
-    private final NodeRuntime node;
+    private final WholeNode node;
     private final Duration time;
     private final Consumer<String> progress;
 
@@ -73,21 +66,9 @@ public final class TenantsBench implements AutoCloseable {
         this.progress = progress;
         Path tokens = Files.writeString(
                 directory.resolve("tokens.yaml"), "tokens:\n" + entry(STEADY) + entry(FLOOD));
-        Config config = ConfigRules.read(
-                Optional.empty(),
-                List.of(
-                        "node.id=bench",
-                        "node.data_dir=" + directory.resolve("node"),
-                        "ingestion.grpc.port=0",
-                        "ingestion.http.port=0",
-                        "ingest_node.port=0",
-                        "storage_node.flight.bind_addr=127.0.0.1:0",
-                        "admin.port=0",
-                        "security.authentication.enabled=true",
-                        "security.authentication.tokens_file=" + tokens),
-                Optional.empty(),
-                System::getenv);
-        node = new NodeRuntime(config, ExitCode::poisoned);
+        node = new WholeNode(
+                directory.resolve("node"),
+                List.of("security.authentication.enabled=true", "security.authentication.tokens_file=" + tokens));
     }
 
     /// The name of each tenant is its token.
@@ -100,13 +81,13 @@ public final class TenantsBench implements AutoCloseable {
         node.start();
         progress.accept("warming up");
         measure(true);
-        awaitStorage();
+        node.awaitFollowers();
         progress.accept("one tenant alone");
         Result alone = measure(false);
-        awaitStorage();
+        node.awaitFollowers();
         progress.accept("the same during a flood");
         Result flooded = measure(true);
-        BenchTable table = new BenchTable(WalBench.format(
+        BenchTable table = new BenchTable(format(
                 "a tenant sends %,d spans/s over gRPC, %d per request; no quotas",
                 STEADY_ROWS_PER_SECOND,
                 STEADY_ROWS_PER_REQUEST));
@@ -116,27 +97,27 @@ public final class TenantsBench implements AutoCloseable {
         addKept(table, "  stored rate that is left", flooded.storedPerSecond / alone.storedPerSecond);
         table.add(
                 "  rate of the other tenant",
-                WalBench.format("%,.0f rows/s", flooded.floodRowsPerSecond));
+                format("%,.0f rows/s", flooded.floodRowsPerSecond));
         return table;
     }
 
     private static void addKept(BenchTable table, String what, double kept) {
         table.add(
                 what,
-                WalBench.format("%.1f %%", 100 * kept),
-                WalBench.format("%.0f %%", 100 * (1 - MAX_LOSS)),
+                format("%.1f %%", 100 * kept),
+                format("%.0f %%", 100 * (1 - MAX_LOSS)),
                 kept >= 1 - MAX_LOSS);
     }
 
     private static void add(BenchTable table, String when, Result result) {
-        table.add(when, WalBench.format("%,.0f rows/s", result.steady.rowsPerSecond()));
+        table.add(when, format("%,.0f rows/s", result.steady.rowsPerSecond()));
         Latency latency = result.steady.latency();
         table.add(
                 "  until acknowledged, p50, p99",
-                WalBench.format("%,.0f ms, %,.0f ms", latency.p50Nanos() / 1e6, latency.p99Nanos() / 1e6));
+                format("%,.0f ms, %,.0f ms", latency.p50Nanos() / 1e6, latency.p99Nanos() / 1e6));
         table.add(
                 "  until in SQL, p50, p99",
-                WalBench.format(
+                format(
                         "%,d ms, %,d ms", quantile(result.untilStored, 0.5), quantile(result.untilStored, 0.99)));
     }
 
@@ -150,26 +131,23 @@ public final class TenantsBench implements AutoCloseable {
 
     private Result measure(boolean withFlood) throws CommandException, IOException, InterruptedException {
         Process flood = withFlood ? flood() : null;
-        SecureRandom random = new SecureRandom();
-        LoadOptions options = LoadOptions.to("grpc://" + node.doors().get("grpc"), Protocol.GRPC)
+        LoadOptions.Builder options = node.loadOver(Protocol.GRPC)
                 .signals(STEADY_SIGNAL)
                 .token(STEADY)
                 .rowsPerRequest(STEADY_ROWS_PER_REQUEST)
                 .connections(STEADY_CONNECTIONS)
                 .rowsPerSecond(STEADY_ROWS_PER_SECOND)
-                .duration(time)
-                .seed(random.nextLong())
-                .build();
-        try (ExecutorService threads = Executors.newCachedThreadPool();
-                LoadRun steady = new LoadRun(options, new SystemClocks(), threads, random)) {
-            long rows = node.acceptedRows(Signal.LOGS);
-            long stored = node.storedRows(STEADY_SIGNAL);
+                .duration(time);
+        try (BenchLoad load = new BenchLoad(options, Executors.newCachedThreadPool())) {
+            LoadRun steady = load.run();
+            long rows = node.runtime().acceptedRows(Signal.LOGS);
+            long stored = node.runtime().storedRows(STEADY_SIGNAL);
             long began = System.nanoTime();
             steady.start();
             List<Long> untilStored = watch();
             double seconds = (System.nanoTime() - began) / 1e9;
-            double floodRowsPerSecond = (node.acceptedRows(Signal.LOGS) - rows) / seconds;
-            double storedPerSecond = (node.storedRows(STEADY_SIGNAL) - stored) / seconds;
+            double floodRowsPerSecond = (node.runtime().acceptedRows(Signal.LOGS) - rows) / seconds;
+            double storedPerSecond = (node.runtime().storedRows(STEADY_SIGNAL) - stored) / seconds;
             steady.await(LIMIT);
             return new Result(steady.report(), storedPerSecond, untilStored, floodRowsPerSecond);
         } finally {
@@ -181,28 +159,17 @@ public final class TenantsBench implements AutoCloseable {
 
     /// Starts the flood, and returns when it is at its full rate.
     private Process flood() throws CommandException, IOException, InterruptedException {
-        long enough = node.acceptedRows(Signal.LOGS) + FIRST_ROWS;
-        Process flood = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        program.getName(),
-                        "load",
-                        "--target=grpc://" + node.doors().get("grpc"),
-                        "--token=" + FLOOD,
-                        "--rows-per-request=" + FLOOD_ROWS_PER_REQUEST,
-                        "--connections=" + FLOOD_CONNECTIONS,
-                        "--duration=" + 2 * LIMIT.toSeconds() + "s")
-                .redirectErrorStream(true)
-                .redirectOutput(Redirect.DISCARD)
-                .start();
-        long began = System.nanoTime();
-        while (node.acceptedRows(Signal.LOGS) < enough) {
-            if (System.nanoTime() - began > LIMIT.toNanos()) {
-                flood.destroyForcibly();
-                throw CommandException.failed("the flood did not begin within " + LIMIT.toSeconds() + " s");
-            }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        long enough = node.runtime().acceptedRows(Signal.LOGS) + FIRST_ROWS;
+        Process flood = node.loadFromProcess(
+                program,
+                Protocol.GRPC,
+                "--token=" + FLOOD,
+                "--rows-per-request=" + FLOOD_ROWS_PER_REQUEST,
+                "--connections=" + FLOOD_CONNECTIONS,
+                "--duration=" + 2 * LIMIT.toSeconds() + "s");
+        if (!WholeNode.await(() -> node.runtime().acceptedRows(Signal.LOGS) >= enough, LIMIT)) {
+            flood.destroyForcibly();
+            throw CommandException.failed("the flood did not begin within " + LIMIT.toSeconds() + " s");
         }
         return flood;
     }
@@ -213,30 +180,19 @@ public final class TenantsBench implements AutoCloseable {
     /// the last of them was due.
     private List<Long> watch() throws InterruptedException {
         List<Long> millis = new ArrayList<>();
-        long before = node.storedRows(STEADY_SIGNAL);
+        long before = node.runtime().storedRows(STEADY_SIGNAL);
         long began = System.nanoTime();
         for (long nanos = 0; nanos < time.toNanos(); nanos = System.nanoTime() - began) {
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            long rows = node.storedRows(STEADY_SIGNAL) - before;
+            long rows = node.runtime().storedRows(STEADY_SIGNAL) - before;
             long due = rows * 1_000 / STEADY_ROWS_PER_SECOND;
             millis.add(Math.max(0, (System.nanoTime() - began) / 1_000_000 - due));
         }
         return millis;
     }
 
-    private void awaitStorage() throws InterruptedException, CommandException {
-        long began = System.nanoTime();
-        while (node.followerLagBytes() > 0) {
-            if (System.nanoTime() - began > LIMIT.toNanos()) {
-                throw CommandException.failed(
-                        "storage did not reach the end of the WAL within " + LIMIT.toSeconds() + " s");
-            }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-        }
-    }
-
     @Override
     public void close() {
-        node.stop();
+        node.close();
     }
 }

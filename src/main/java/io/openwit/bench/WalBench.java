@@ -1,6 +1,8 @@
 package io.openwit.bench;
 
-import io.openwit.bench.BenchNode.Behind;
+import static io.openwit.bench.BenchTable.format;
+
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
@@ -10,7 +12,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 
 /// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
@@ -70,10 +71,6 @@ public final class WalBench {
         return table;
     }
 
-    static String format(String form, Object... values) {
-        return String.format(Locale.ROOT, form, values);
-    }
-
     /// Measures many callers with small batches. The WAL writer groups the batches that arrive while it forces.
     private void smallBatches(BenchTable table) throws IOException, InterruptedException, CommandException {
         progress.accept(PRODUCERS + " producers of 1 KiB");
@@ -81,7 +78,7 @@ public final class WalBench {
         Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
         Producers producers = new Producers(PRODUCERS, clocks);
         int groupBytes;
-        try (BenchNode node = BenchNode.open(directory.resolve("small"), Behind.PASSING, 3 * GIB, true, clocks)) {
+        try (WalNode node = WalNode.open(directory.resolve("small"), Behind.PASSING, 3 * GIB, true, clocks)) {
             // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
             // answers.
             producers.run(
@@ -140,7 +137,7 @@ public final class WalBench {
             names[i] = new TenantId(format("tenant-%03d", i));
         }
         Producers producers = new Producers(PRODUCERS, clocks);
-        try (BenchNode node = BenchNode.open(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true, clocks)) {
+        try (WalNode node = WalNode.open(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true, clocks)) {
             producers.run(
                     node.node(),
                     number -> BenchBatches.anew(ten, number, names[(int) (number % TENANTS)]),
@@ -186,7 +183,7 @@ public final class WalBench {
             progress.accept("both WALs, " + signal.label());
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
-            try (BenchNode node = BenchNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {
+            try (WalNode node = WalNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {
                 long allocated = node.bytesAllocatedByWriter();
                 Producers.Result result = new Producers(2, clocks)
                         .run(

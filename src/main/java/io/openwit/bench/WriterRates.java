@@ -1,6 +1,8 @@
 package io.openwit.bench;
 
-import io.openwit.bench.BenchNode.Behind;
+import static io.openwit.bench.BenchTable.format;
+
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.load.Latency;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
@@ -61,10 +63,10 @@ final class WriterRates {
         double smallForces;
         Producers producers = new Producers(PRODUCERS, clocks);
         try (DiskLimit limit = DiskLimit.open(directory.resolve("limit"), clocks);
-                BenchNode normal =
-                        BenchNode.open(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false, clocks);
-                BenchNode judging =
-                        BenchNode.open(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true, clocks)) {
+                WalNode normal =
+                        WalNode.open(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false, clocks);
+                WalNode judging =
+                        WalNode.open(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true, clocks)) {
             progress.accept("warming up");
             limit.measure(DiskLimit.MAX_BLOCK_BYTES, time);
             producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
@@ -102,17 +104,17 @@ final class WriterRates {
         table.add("the disk: 1 MiB blocks over a pre-written file, fdatasync after each", rate(limits));
         table.add(
                 "the disk: the same with 4 KiB",
-                WalBench.format(
+                format(
                         "%,.0f forces/s, p50 %.2f ms, p99 %.2f ms",
                         smallForces, small.p50Nanos() / 1e6, small.p99Nanos() / 1e6));
         table.add(
                 "WAL writer, 1 MiB groups",
-                rate(rates) + WalBench.format(", %,.0f KiB per force", groupBytes / 1024));
+                rate(rates) + format(", %,.0f KiB per force", groupBytes / 1024));
         table.add("  against the disk", share(ofLimit), ">= 70 %", median(ofLimit) >= 0.7);
         table.add(
-                WalBench.format("  with %,d rows per group checked for duplicates", ROWS),
+                format("  with %,d rows per group checked for duplicates", ROWS),
                 rate(judgedRates)
-                        + WalBench.format(
+                        + format(
                                 ", %,.1f M rows/s", median(judgedRates) / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6));
         table.add("WAL writer with a backlog, nothing recycled", rate(backlogRates));
         table.add("  against its normal rate", share(ofNormal), ">= 60 %", median(ofNormal) >= 0.6);
@@ -126,8 +128,8 @@ final class WriterRates {
         Path path = directory.resolve("backlog");
         long bytes = Math.min(BACKLOG_BYTES, directory.room());
         Producers.Result result;
-        try (BenchNode node = BenchNode.open(path, Behind.STANDING, bytes, false, clocks)) {
-            long most = (bytes - 3 * BenchNode.SEGMENT_BYTES) / DiskLimit.MAX_BLOCK_BYTES;
+        try (WalNode node = WalNode.open(path, Behind.STANDING, bytes, false, clocks)) {
+            long most = (bytes - 3 * WalNode.SEGMENT_BYTES) / DiskLimit.MAX_BLOCK_BYTES;
             result = producers.run(node.node(), number -> large, time, most);
         }
         WalBench.checkAnswered(result);
@@ -142,13 +144,13 @@ final class WriterRates {
     }
 
     private static String rate(List<Double> values) {
-        return WalBench.format(
+        return format(
                 "%,.0f MB/s (%,.0f to %,.0f)",
                 median(values) / 1e6, Collections.min(values) / 1e6, Collections.max(values) / 1e6);
     }
 
     private static String share(List<Double> values) {
-        return WalBench.format(
+        return format(
                 "%.0f %% (%.0f to %.0f)",
                 median(values) * 100, Collections.min(values) * 100, Collections.max(values) * 100);
     }

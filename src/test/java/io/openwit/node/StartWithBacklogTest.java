@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.bench.BenchBatches;
-import io.openwit.bench.BenchNode;
-import io.openwit.bench.BenchNode.Behind;
+import io.openwit.bench.WalNode;
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.bench.MeteredDisk;
 import io.openwit.bench.Producers;
 import io.openwit.guards.Effort;
@@ -98,7 +98,7 @@ class StartWithBacklogTest {
     @Tag(Effort.NIGHTLY)
     void aNodeThatWasKilledIsReadyInTwoSecondsWithAGigabyteThatNobodyHasRead() throws Exception {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS, ROWS_PER_REQUEST);
-        BenchNode before = BenchNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
+        WalNode before = WalNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
         Producers.Result result = new Producers(2, clocks)
                 .run(
                         before.node(),
@@ -138,7 +138,7 @@ class StartWithBacklogTest {
     private Duration start(long headsBytes) throws Exception {
         long cpu = threadCpuNanos();
         long began = clocks.monotonicNanos();
-        BenchNode started = BenchNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
+        WalNode started = WalNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
         long nanos = clocks.monotonicNanos() - began;
         long cpuNanos = threadCpuNanos() - cpu;
         long read = started.disk().read.sum();

@@ -25,8 +25,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// A single ingest node with one follower. It has the threads and the defaults of a real node.
-public final class BenchNode implements AutoCloseable {
+/// A single ingest node with one follower. It has the threads and the defaults of a real node, but no
+/// doors and no storage; [WholeNode] has those.
+public final class WalNode implements AutoCloseable {
     static final long SEGMENT_BYTES = ConfigKeys.WAL_SEGMENT_BYTES.defaultValue();
 
     private static final int DEDUP_ROWS = 1 << 23;
@@ -102,7 +103,7 @@ public final class BenchNode implements AutoCloseable {
 
     /// @param maxBytes of the WAL
     /// @param dedup whether duplicates are searched for, in windows of the default size
-    public static BenchNode open(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks)
+    public static WalNode open(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks)
             throws IOException {
         MeteredDisk disk = new MeteredDisk();
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
@@ -122,10 +123,10 @@ public final class BenchNode implements AutoCloseable {
                 QUEUE_BYTES);
         SplittableRandom random = new SplittableRandom(clocks.wallNanos());
         IngestNode node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
-        return new BenchNode(directory, behind, disk, node, clocks, random, telemetry);
+        return new WalNode(directory, behind, disk, node, clocks, random, telemetry);
     }
 
-    private BenchNode(
+    private WalNode(
             Path directory,
             Behind behind,
             MeteredDisk disk,
