@@ -510,6 +510,25 @@
               </execution>
             </executions>
           </plugin>
+          <!-- `mvn formatter:format` lays the code out, and `mvn package` fails if that would change a file. -->
+          <plugin>
+            <groupId>net.revelc.code.formatter</groupId><artifactId>formatter-maven-plugin</artifactId>
+            <version>2.29.0</version>
+            <configuration>
+              <configFile>${project.basedir}/.mvn/layout.xml</configFile>
+              <includes><include>**/*.java</include></includes>
+              <compilerSource>${maven.compiler.release}</compilerSource>
+              <compilerCompliance>${maven.compiler.release}</compilerCompliance>
+              <compilerTargetPlatform>${maven.compiler.release}</compilerTargetPlatform>
+              <lineEnding>LF</lineEnding>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals><goal>validate</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>

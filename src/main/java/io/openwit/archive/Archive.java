@@ -263,9 +263,10 @@ public final class Archive implements Stepper, AutoCloseable {
         retentionNanos = now;
         full = retention.bytes() > config.maxBytes();
         if (full) {
-            telemetry.alarms().raise(Alarm.ARCHIVE_FULL, "the current day alone has " + retention.bytes() + " bytes, and "
-                    + "archive.retention.max_bytes is " + config.maxBytes()
-                    + ": the archive takes no more batches until the next UTC day");
+            telemetry.alarms().raise(Alarm.ARCHIVE_FULL,
+                    "the current day alone has " + retention.bytes() + " bytes, and "
+                            + "archive.retention.max_bytes is " + config.maxBytes()
+                            + ": the archive takes no more batches until the next UTC day");
         } else {
             telemetry.alarms().clear(Alarm.ARCHIVE_FULL);
         }
@@ -478,8 +479,9 @@ public final class Archive implements Stepper, AutoCloseable {
         } catch (MalformedBatchException e) {
             // The duplicates in the batch cannot be removed, so it is archived as it is. Duplicate rows are better than
             // missing ones.
-            telemetry.alarms().raise(Alarm.ARCHIVE_CANNOT_READ, "batch " + frame.id() + " cannot be opened and is archived with its "
-                    + frame.duplicates() + " duplicate rows: " + e.getMessage());
+            telemetry.alarms().raise(Alarm.ARCHIVE_CANNOT_READ,
+                    "batch " + frame.id() + " cannot be opened and is archived with its "
+                            + frame.duplicates() + " duplicate rows: " + e.getMessage());
             rows = frame.rows();
         }
         ArchiveDay open = dayOf(frame);
@@ -567,7 +569,8 @@ public final class Archive implements Stepper, AutoCloseable {
         retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
         telemetry
                 .alarms()
-                .raise(Alarm.ARCHIVE_FAILING, config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");
+                .raise(Alarm.ARCHIVE_FAILING,
+                        config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");
     }
 
     /// Closes the files and discards unforced data, which is read from the WAL again.

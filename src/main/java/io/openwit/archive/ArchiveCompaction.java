@@ -63,7 +63,8 @@ final class ArchiveCompaction implements Closeable {
         final DiskFile out;
         final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         int source;
-        @Nullable DiskFile in;
+        @Nullable
+        DiskFile in;
         long at;
         long length;
         long forced;

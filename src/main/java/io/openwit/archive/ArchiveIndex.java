@@ -79,7 +79,8 @@ public final class ArchiveIndex implements Stepper {
         boolean anew = true;
 
         /// The last entry read; it begins at [#lastAt].
-        @Nullable CatalogueEntry last;
+        @Nullable
+        CatalogueEntry last;
 
         long lastAt;
 
@@ -120,7 +121,8 @@ public final class ArchiveIndex implements Stepper {
             telemetry.alarms().clear(Alarm.ARCHIVE_INDEX_BEHIND);
         } catch (IOException | MetastoreConfigException e) {
             toldGaps = null;
-            telemetry.alarms().raise(Alarm.ARCHIVE_INDEX_BEHIND, "the archive's index in Postgres is not up to date: " + e.getMessage());
+            telemetry.alarms().raise(Alarm.ARCHIVE_INDEX_BEHIND,
+                    "the archive's index in Postgres is not up to date: " + e.getMessage());
         }
         nextLookNanos = now + LOOK_NANOS;
         return false;

@@ -122,8 +122,8 @@ public final class ArchiveReader {
         DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
         if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
             read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
-            unlisted(judged).forEach(stream ->
-                    batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
+            unlisted(judged)
+                    .forEach(stream -> batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
         } else {
             for (Path folder : DayFiles.folders(disk, judged.dir())) {
                 try {

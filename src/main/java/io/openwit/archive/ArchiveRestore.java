@@ -112,7 +112,7 @@ public final class ArchiveRestore {
         chosen.clear();
         ArchiveReader.Day day = reader.read(date, portion);
         day.damages().forEach(damages);
-        for (int attempt = 1; ; attempt++) {
+        for (int attempt = 1;; attempt++) {
             boolean last = attempt == ArchiveReader.MAX_ATTEMPTS;
             if (restore(day, done, last, endpoint, restored) || last) {
                 return;

@@ -72,7 +72,8 @@ final class ArchiveRetention {
         if (first == null) {
             alarms.clear(Alarm.ARCHIVE_RETENTION_FAILING);
         } else {
-            alarms.raise(Alarm.ARCHIVE_RETENTION_FAILING, config.dir() + ": " + first + "; the days are kept for now, and deletion is retried");
+            alarms.raise(Alarm.ARCHIVE_RETENTION_FAILING,
+                    config.dir() + ": " + first + "; the days are kept for now, and deletion is retried");
         }
     }
 

@@ -179,7 +179,8 @@ public final class ArchiveScrub implements PacedScrub.Check {
             return stream.position() - from;
         }
 
-        /// Whether a file should exist. It should not if it was merged, or its day deleted, after the catalogue was read.
+        /// Whether a file should exist. It should not if it was merged, or its day deleted, after the catalogue was
+        /// read.
         private boolean isStillListed(Path path) throws IOException {
             return readCatalogue(Long.MAX_VALUE) > 0 && catalogue.knows(judged.dir(), path);
         }

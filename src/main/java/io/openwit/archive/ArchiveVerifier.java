@@ -52,7 +52,7 @@ public final class ArchiveVerifier {
         Set<Path> read = new HashSet<>();
         ArchiveReader.Day day = reader.read(date, portion);
         day.damages().forEach(damages);
-        for (int attempt = 1; ; attempt++) {
+        for (int attempt = 1;; attempt++) {
             boolean last = attempt == ArchiveReader.MAX_ATTEMPTS;
             if (verify(day, read, last, files) || last) {
                 return;

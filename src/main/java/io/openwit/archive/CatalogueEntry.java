@@ -36,7 +36,8 @@ public sealed interface CatalogueEntry {
             long minTimeNanos,
             long maxTimeNanos,
             long arrivalNanos)
-            implements CatalogueEntry {
+            implements
+                CatalogueEntry {
         /// The entry of the same batch after it was copied to another file.
         Archived movedTo(int otherFile, long otherOffset) {
             return new Archived(
@@ -66,7 +67,8 @@ public sealed interface CatalogueEntry {
             long schemaBytes,
             long length,
             List<Integer> sources)
-            implements CatalogueEntry {
+            implements
+                CatalogueEntry {
         static final int MAX_SOURCES = 128;
 
         public Merged {

@@ -63,9 +63,11 @@ final class DayCatalogue {
         long maxTimeNanos = Long.MIN_VALUE;
 
         /// The first and the last batch; null if there is none.
-        @Nullable Archived first;
+        @Nullable
+        Archived first;
 
-        @Nullable Archived last;
+        @Nullable
+        Archived last;
 
         private Listed(int file, Key key, String name, long schemaBytes, boolean withBatches) {
             this.file = file;

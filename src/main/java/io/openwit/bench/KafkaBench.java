@@ -118,8 +118,8 @@ public final class KafkaBench {
                 for (Door door : Door.values()) {
                     progress.accept(door.label + ", round " + round + " of " + ROUNDS);
                     Reading cost = measure(door, round, broker, storage);
-                    costs.merge(door, cost, (one, other) ->
-                            one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);
+                    costs.merge(door, cost,
+                            (one, other) -> one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);
                 }
             }
         }
@@ -134,7 +134,8 @@ public final class KafkaBench {
             table.add(door.label, format("%,.0f rows/s", cost.rows * 1e9 / cost.nanos));
             String cpu = format(
                     "%,.0f rows per CPU second, %.2f µs a"
-                            + " row", cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
+                            + " row",
+                    cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
             long bytes = cost.bytes / cost.rows;
             if (door == Door.HTTP) {
                 table.add("  CPU of the node", cpu);

@@ -7,8 +7,9 @@ import java.util.function.ToLongFunction;
 /// The readings of one node in the order of their times. Not thread-safe.
 ///
 /// Design note: rows reach Parquet in steps, a file at a time. The difference of two readings would depend on how many
-/// steps happen to lie between them. So a rate is the slope of the line that fits all readings best (least squares). The
-/// slope of a difference is the difference of the slopes, so the backlog grows by exactly what arrives and is not stored.
+/// steps happen to lie between them. So a rate is the slope of the line that fits all readings best (least squares).
+/// The slope of a difference is the difference of the slopes, so the backlog grows by exactly what arrives and is not
+/// stored.
 final class Readings {
     private final List<NodeReading> all = new ArrayList<>();
 

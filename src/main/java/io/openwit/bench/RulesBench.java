@@ -51,7 +51,7 @@ final class RulesBench {
         long ruledNanos = 0;
         int rounds = 0;
         long began = clocks.monotonicNanos();
-        for (boolean isWarm = false; clocks.monotonicNanos() - began < time.toNanos(); ) {
+        for (boolean isWarm = false; clocks.monotonicNanos() - began < time.toNanos();) {
             if (!isWarm && clocks.monotonicNanos() - began > time.toNanos() / 2) {
                 isWarm = true;
                 plainNanos = 0;

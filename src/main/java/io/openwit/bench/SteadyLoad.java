@@ -46,8 +46,8 @@ public record SteadyLoad(double rowsPerSecond, int tenants) {
     /// `200,000 rows/s sent, from 1,000 tenants`.
     String words() {
         return (hasNoRate()
-                        ? "as many rows as storage keeps up with"
-                        : format("%,.0f rows/s sent", rowsPerSecond))
+                ? "as many rows as storage keeps up with"
+                : format("%,.0f rows/s sent", rowsPerSecond))
                 + (tenants == 1 ? "" : format(", from %,d tenants", tenants));
     }
 }

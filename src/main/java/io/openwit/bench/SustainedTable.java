@@ -14,7 +14,8 @@ import java.util.function.ToLongFunction;
 /// @param cpu CPU time by kind of thread, from the first reading to the last
 /// @param load the load up to the last reading
 /// @param hadRoom whether the volume had room for the whole measurement
-record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long> cpu, LoadReport load, boolean hadRoom) {
+record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long> cpu, LoadReport load,
+        boolean hadRoom) {
     /// What a node on two cores should sustain.
     private static final double TARGET_ROWS_PER_SECOND = 200_000;
 
@@ -83,7 +84,8 @@ record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long
     }
 
     private void cpu(BenchTable table) {
-        table.add("CPU of node and load", perRow(readings.growth(NodeReading::cpuNanos), NodeReading::acknowledgedRows));
+        table.add("CPU of node and load",
+                perRow(readings.growth(NodeReading::cpuNanos), NodeReading::acknowledgedRows));
         cpu.forEach((kind, nanos) -> table.add("  " + kind.label(), perRow(nanos, NodeReading::acknowledgedRows)));
         long storage = cpu.getOrDefault(ThreadKind.STORAGE, 0L);
         double stored = readings.perSecond(NodeReading::parquetRows) * readings.seconds();

@@ -93,7 +93,8 @@ public final class TenantsBench implements AutoCloseable {
                 STEADY_ROWS_PER_REQUEST));
         add(table, "alone", alone);
         add(table, "while another tenant sends as many log records as it can", flooded);
-        addKept(table, "  acknowledged rate that is left", flooded.steady.rowsPerSecond() / alone.steady.rowsPerSecond());
+        addKept(table, "  acknowledged rate that is left",
+                flooded.steady.rowsPerSecond() / alone.steady.rowsPerSecond());
         addKept(table, "  stored rate that is left", flooded.storedPerSecond / alone.storedPerSecond);
         table.add(
                 "  rate of the other tenant",

@@ -93,8 +93,8 @@ public final class AnsweredStream<A> {
         }
     }
 
-    /// Whether the stream waits for its client: to read answers, or to read the end of the stream. Also true while there
-    /// is no room.
+    /// Whether the stream waits for its client: to read answers, or to read the end of the stream. Also true while
+    /// there is no room.
     public boolean isWaiting() {
         lock.lock();
         try {

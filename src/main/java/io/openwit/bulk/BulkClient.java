@@ -157,7 +157,8 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         switch (outcome) {
             case Accepted accepted -> health.answered();
             case Rejected rejected -> health.answered();
-            case Throttled throttled -> {} // may come from this side, because there was no room to send the batch
+            case Throttled throttled -> {
+            } // may come from this side, because there was no room to send the batch
             case Unavailable unavailable -> {
                 // All batches in a stream that ends are one failure.
                 if (used.alive() || used.isFirstToFail()) {
@@ -187,8 +188,8 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         return health.isFailing(connected());
     }
 
-    /// Ends the stream, because the node is lost. The batches without an answer are *Unavailable* at once, and can go to
-    /// another node. The next batch, or the next [#step], connects again.
+    /// Ends the stream, because the node is lost. The batches without an answer are *Unavailable* at once, and can go
+    /// to another node. The next batch, or the next [#step], connects again.
     public void abandon(String why) {
         ClientStream present = stream;
         if (present != null) {
@@ -284,7 +285,8 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     /// The stream. If there is none, it is opened now.
     ///
     /// @return null if that fails, if the pause is not over, or if another thread takes too long to open it
-    @Nullable ClientStream liveStream() {
+    @Nullable
+    ClientStream liveStream() {
         return liveStream(config.connectTimeout().toNanos());
     }
 

@@ -144,7 +144,8 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
     }
 
     /// Stands for the first batch without an answer; null if there is none.
-    @Nullable Object oldest() {
+    @Nullable
+    Object oldest() {
         lock.lock();
         try {
             return sent.peek();

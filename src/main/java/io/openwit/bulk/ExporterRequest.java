@@ -50,7 +50,7 @@ public record ExporterRequest(Optional<Signal> signal, String idempotencyKey, bo
                     signal = Arrays.stream(Signal.values()).filter(each -> each.code() == code).findFirst();
                 }
                 case 4 << 3 | WIRETYPE_LENGTH_DELIMITED -> {
-                    for (int left = in.readRawVarint32(); left != 0; ) {
+                    for (int left = in.readRawVarint32(); left != 0;) {
                         // A negative length is refused by the read.
                         byte[] chunk = in.readRawBytes(Math.min(left, CHUNK_BYTES));
                         arrow.write(chunk, 0, chunk.length);

@@ -7,8 +7,8 @@ import java.time.Duration;
 /// Judges by the answers to a gateway whether an ingest node is failing, although it may be alive for gossip.
 /// Thread-safe.
 ///
-/// A failing node comes back when a stream to it is open and a pause is over. Then a single failure is enough to take it
-/// out again, and the pause doubles, so a node that only connects does not move resources back and forth.
+/// A failing node comes back when a stream to it is open and a pause is over. Then a single failure is enough to take
+/// it out again, and the pause doubles, so a node that only connects does not move resources back and forth.
 final class NodeHealth {
     /// After this many failures in a row, the node is failing. An answer that the node has no room is no failure.
     static final int MAX_FAILURES = 3;

@@ -135,7 +135,8 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
             // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
             String why = "gateway and ingest node are of different releases: " + e.getMessage();
             String gateway = "gateway " + client;
-            alarms.raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway, gateway + ": " + why + "; upgrade the older of them");
+            alarms.raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway,
+                    gateway + ": " + why + "; upgrade the older of them");
             return new Unavailable(why);
         } catch (MalformedBatchException e) {
             return new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()));

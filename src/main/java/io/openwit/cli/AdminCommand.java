@@ -24,7 +24,8 @@ abstract class AdminCommand implements Callable<Integer> {
             description = "The admin address of the node. Default: ${DEFAULT-VALUE}")
     private String url;
 
-    @Option(names = "--token", paramLabel = "T", description = "With authentication: the token of a tenant, or that of admin.token_file. Only the latter"
+    @Option(names = "--token", paramLabel = "T",
+            description = "With authentication: the token of a tenant, or that of admin.token_file. Only the latter"
                     + " sees all tenants and may drain a node.")
     private @Nullable String token;
 

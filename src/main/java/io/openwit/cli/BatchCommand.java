@@ -35,9 +35,11 @@ final class BatchCommand extends AdminCommand {
         fields.forEach((key, value) -> {
             String name = prefix + key;
             switch (value) {
-                case null -> {}
+                case null -> {
+                }
                 case Map<?, ?> nested -> print(name + ".", nested, out);
-                case List<?> items when items.isEmpty() -> {}
+                case List<?> items when items.isEmpty() -> {
+                }
                 default -> out.println(name + " ".repeat(Math.max(1, 24 - name.length())) + value);
             }
         });

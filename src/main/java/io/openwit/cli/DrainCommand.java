@@ -46,7 +46,7 @@ class DrainCommand extends AdminCommand {
         String name = chosen.isEmpty() ? String.valueOf(page.get("node")) : chosen;
         int failures = 0;
         boolean noticed = false;
-        for (int looks = 0; ; looks++) {
+        for (int looks = 0;; looks++) {
             Map<?, ?> member = member(page, name);
             String state = String.valueOf(member.get("state"));
             boolean isDraining = state.startsWith("drain");

@@ -55,7 +55,8 @@ final class NormalizeCommand implements Callable<Integer> {
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration with the rules.")
     private @Nullable Path file;
 
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides a key of the configuration. Repeatable.")
+    @Option(names = "--set", paramLabel = "KEY=VALUE",
+            description = "Overrides a key of the configuration. Repeatable.")
     private List<String> sets = List.of();
 
     @Option(names = "--tenant", paramLabel = "T", description = "The tenant that sends the request. Default: default.")

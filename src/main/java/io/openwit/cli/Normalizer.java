@@ -18,7 +18,8 @@ final class Normalizer {
 
     Normalizer(Config config) {
         dryRun = new DryRun(
-                GatewayLimits.of(config), new SystemClocks(), () -> false, RuleSections.book(config), new SeenSchemas());
+                GatewayLimits.of(config), new SystemClocks(), () -> false, RuleSections.book(config),
+                new SeenSchemas());
     }
 
     DryRun.Result run(TenantId tenant, Signal signal, Encoding encoding, byte[] request) {

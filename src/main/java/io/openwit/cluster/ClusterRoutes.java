@@ -131,7 +131,8 @@ public final class ClusterRoutes implements Stepper {
                     // Clients wait for these answers. Another node can take the batches.
                     known.connection().abandon("the node does not answer gossip");
                 }
-                links.put(member.node(), new Link(known.address(), known.connection(), known.route(), sighting.alive()));
+                links.put(member.node(),
+                        new Link(known.address(), known.connection(), known.route(), sighting.alive()));
                 continue;
             }
             if (known != null) {
@@ -216,6 +217,7 @@ public final class ClusterRoutes implements Stepper {
         }
         Map<NodeId, String> labels = new TreeMap<>();
         nodes.forEach((node, fitness) -> labels.put(node, fitness.label()));
-        telemetry.alarms().raise(Alarm.NO_FREE_INGEST_NODE, "no ingest node is free, so clients may be told to retry: " + labels);
+        telemetry.alarms().raise(Alarm.NO_FREE_INGEST_NODE,
+                "no ingest node is free, so clients may be told to retry: " + labels);
     }
 }

@@ -27,9 +27,9 @@ import java.util.logging.Logger;
 
 /// Whether an operator wants this node to be empty, and how far it is.
 ///
-/// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A command
-/// at this node itself works without both. The desired state is also in a file, so that a restarted node goes on
-/// draining, and never takes work in between. Thread-safe.
+/// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A
+/// command at this node itself works without both. The desired state is also in a file, so that a restarted node goes
+/// on draining, and never takes work in between. Thread-safe.
 public final class Drain implements Stepper {
     private static final Logger LOG = Logger.getLogger(Drain.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);

@@ -99,12 +99,13 @@ public final class OwnMember {
     private String reachable(HostPort door) {
         boolean isElsewhere = config.get(ConfigKeys.ADVERTISE).isPresent() && !HostPort.isLoopback(door.host());
         return (isElsewhere
-                        ? new HostPort(GossipRules.advertised(config, door).host(), door.port())
-                        : door)
+                ? new HostPort(GossipRules.advertised(config, door).host(), door.port())
+                : door)
                 .toString();
     }
 
-    /// The free share of the fullest buffer, in steps of 5, so that it is not announced all the time. A full node says 0.
+    /// The free share of the fullest buffer, in steps of 5, so that it is not announced all the time. A full node says
+    /// 0.
     private synchronized int capacity() {
         int usedPercent = Math.clamp((long) Math.floor(usedShare.getAsDouble() * 20) * 5, 0, Member.IDLE);
         isFull = Thresholds.OWN.isFull(usedPercent, 0, isFull);

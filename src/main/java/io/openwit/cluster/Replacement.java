@@ -79,8 +79,10 @@ public final class Replacement {
     /// @param successor the result of [#findSuccessor]
     public void yieldTo(String successor) {
         leave.run();
-        alarms.raise(Alarm.NODE_REPLACED, "this process accepts nothing more, because another one has replaced it as node "
-                + node + "; stop this process, and send the rows that only it has with `openwit wal replay " + wal
-                + "`: " + successor);
+        alarms.raise(Alarm.NODE_REPLACED,
+                "this process accepts nothing more, because another one has replaced it as node "
+                        + node + "; stop this process, and send the rows that only it has with `openwit wal replay "
+                        + wal
+                        + "`: " + successor);
     }
 }

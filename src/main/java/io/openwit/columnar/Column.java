@@ -11,14 +11,14 @@ import org.apache.arrow.vector.types.pojo.FieldType;
 /// present.
 public abstract sealed class Column
         permits BoolColumn,
-                DictColumn,
-                FixedColumn,
-                IntColumn,
-                ListColumn,
-                LongColumn,
-                MapColumn,
-                StructColumn,
-                Utf8Column {
+        DictColumn,
+        FixedColumn,
+        IntColumn,
+        ListColumn,
+        LongColumn,
+        MapColumn,
+        StructColumn,
+        Utf8Column {
     /// Most values in a block.
     public static final int BLOCK = Long.SIZE;
 

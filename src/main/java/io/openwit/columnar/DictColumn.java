@@ -92,7 +92,7 @@ public final class DictColumn extends Column {
             numbers[i] = 0;
         }
         // Each run of strings between the empty ones is looked up separately.
-        for (long left = present; left != 0; ) {
+        for (long left = present; left != 0;) {
             int first = Long.numberOfTrailingZeros(left);
             int end = first + Long.numberOfTrailingZeros(~(left >>> first));
             dictionary.index(bytes, slices, 0, first, end, keys, numbers);

@@ -26,7 +26,8 @@ import io.openwit.model.FingerprintKey;
 /// which start with the values of the keys. These words then take the place of the product.
 ///
 /// Source: the multiplication is from wyhash (Wang Yi), the round from Speck128 (Beaulieu et al.). The combination that
-/// is safe for zero products is OpenWit's own; docs/internals/decisions/0004-shape-of-the-decoder.md describes the alternatives.
+/// is safe for zero products is OpenWit's own; docs/internals/decisions/0004-shape-of-the-decoder.md describes the
+/// alternatives.
 public final class Fingerprint {
     private static final long C1 = 0x9E3779B97F4A7C15L;
     private static final long C2 = 0xC2B2AE3D27D4EB4FL;

@@ -88,13 +88,13 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Boolean> GRPC_ENABLED =
             key("ingestion.sources.grpc.enabled", BOOLEAN, true,
-            "whether the node accepts OTLP over gRPC");
+                    "whether the node accepts OTLP over gRPC");
     public static final ConfigKey<Boolean> HTTP_ENABLED =
             key("ingestion.sources.http.enabled", BOOLEAN, true,
-            "whether the node accepts OTLP and log lines over HTTP");
+                    "whether the node accepts OTLP and log lines over HTTP");
     public static final ConfigKey<Boolean> KAFKA_ENABLED =
             key("ingestion.sources.kafka.enabled", BOOLEAN, false,
-            "whether the node reads Kafka topics");
+                    "whether the node reads Kafka topics");
 
     public static final ConfigKey<Integer> BATCH_SIZE = key(
             "ingestion.batching.batch_size", integer(1, 1 << 20), 8192,
@@ -133,7 +133,7 @@ public final class ConfigKeys {
             "address to listen on for OTLP over gRPC");
     public static final ConfigKey<Integer> GRPC_PORT =
             key("ingestion.grpc.port", PORT, 4317,
-            "port for OTLP over gRPC; 0 picks a free port");
+                    "port for OTLP over gRPC; 0 picks a free port");
     public static final ConfigKey<Long> GRPC_MAX_MESSAGE = key(
             "ingestion.grpc.max_message_size", size(KIB, 512 * MIB), 64 * MIB,
             "size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED");
@@ -141,10 +141,10 @@ public final class ConfigKeys {
 
     public static final ConfigKey<String> HTTP_BIND =
             key("ingestion.http.bind", TEXT, "127.0.0.1",
-            "address to listen on for OTLP over HTTP");
+                    "address to listen on for OTLP over HTTP");
     public static final ConfigKey<Integer> HTTP_PORT =
             key("ingestion.http.port", PORT, 4318,
-            "port for OTLP over HTTP; 0 picks a free port");
+                    "port for OTLP over HTTP; 0 picks a free port");
     public static final ConfigKey<Integer> HTTP_MAX_REQUESTS = key(
             "ingestion.http.max_concurrent_requests", integer(1, 100_000), 1024,
             "requests in flight at most; further ones get 503 with Retry-After");
@@ -179,7 +179,7 @@ public final class ConfigKeys {
             "address to listen on for batches from gateways");
     public static final ConfigKey<Integer> INGEST_PORT =
             key("ingest_node.port", PORT, 50_051,
-            "port for batches from gateways; 0 picks a free port");
+                    "port for batches from gateways; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
             "tokens file with the tokens of the gateways; read again when it changes");
@@ -284,7 +284,7 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED =
             key("archive.enabled", BOOLEAN, true,
-            "whether the archive, which is the long-term WAL, is written");
+                    "whether the archive, which is the long-term WAL, is written");
     public static final ConfigKey<Integer> ARCHIVE_DAYS =
             key("archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = key(
@@ -322,7 +322,7 @@ public final class ConfigKeys {
                     + " endpoint sends no PutResult, and its final OK acknowledges the whole stream");
     public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = key(
             "handoff.flight.stream_batches", integer(1, 65_536), 256,
-                    "with per_stream: batches after which a stream is closed");
+            "with per_stream: batches after which a stream is closed");
     public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = key(
             "handoff.flight.max_in_flight_bytes", size(MIB, 4 * GIB), 32 * MIB,
             "bytes that are sent but not answered yet, for all endpoints together");
@@ -435,7 +435,7 @@ public final class ConfigKeys {
 
     public static final ConfigKey<String> ADMIN_BIND =
             key("admin.bind", TEXT, "127.0.0.1",
-            "address to listen on for /metrics, /health and /api");
+                    "address to listen on for /metrics, /health and /api");
     public static final ConfigKey<Integer> ADMIN_PORT = key("admin.port", PORT, 9600,
             "port of the admin address; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> ADMIN_TOKEN_FILE = key(
@@ -489,7 +489,8 @@ public final class ConfigKeys {
 
     private static ConfigKey<Optional<Path>> clientCertificate(String name, String client) {
         return key(name, optional(PATH), Optional.empty(),
-                "PEM file with the certificate that " + client + " shows if it is asked for one; it can replace the token");
+                "PEM file with the certificate that " + client
+                        + " shows if it is asked for one; it can replace the token");
     }
 
     private static ConfigKey<Optional<Path>> clientKey(String name, String certificate) {

@@ -69,10 +69,9 @@ public final class ConfigReader {
         file.ifPresent(path -> reader.file(path, content));
         boolean fileHasKeys = !reader.settings.isEmpty();
         sets.forEach(reader::set);
-        role.ifPresent(name ->
-                reader.overwrite(ConfigKeys.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
-        Config config = new Config(reader.settings, file, fileHasKeys, changed ->
-                read(file, Optional.of(changed), sets, role, environment, rules));
+        role.ifPresent(name -> reader.overwrite(ConfigKeys.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
+        Config config = new Config(reader.settings, file, fileHasKeys,
+                changed -> read(file, Optional.of(changed), sets, role, environment, rules));
         reader.mistakes.addAll(RenameRules.mistakes(config));
         reader.failIfMistaken();
         reader.mistakes.addAll(rules.apply(config));
@@ -96,9 +95,10 @@ public final class ConfigReader {
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
             YamlValue document = YamlReader.read(text, environment);
             switch (document) {
-                case Empty _ -> {}
+                case Empty _ -> {
+                }
                 case Fields fields -> section("", fields, line -> file + ":" + line);
-                case Text _, Items _ ->
+                case Text _,Items _ ->
                     mistakes.add(file + ":" + document.line()
                             + ": a configuration consists of `key: value`, not of "
                             + document.kind());
@@ -174,9 +174,10 @@ public final class ConfigReader {
 
     private void subsection(String path, Field field, IntFunction<String> origin) {
         switch (field.value()) {
-            case Empty _ -> {}
+            case Empty _ -> {
+            }
             case Fields fields -> section(path, fields, origin);
-            case Text _, Items _ ->
+            case Text _,Items _ ->
                 mistakes.add(origin.apply(field.line()) + ": " + path + " is a section with keys below it, not "
                         + field.value().kind());
         }

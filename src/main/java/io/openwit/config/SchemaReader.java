@@ -38,7 +38,8 @@ final class SchemaReader {
     static List<TenantSchema> read(YamlValue value, YamlForm form) {
         SchemaReader reader = new SchemaReader(form);
         Map<TenantSchema, Integer> lines = new LinkedHashMap<>();
-        for (YamlValue item : form.items(value, "the schemas", "[{tenant: acme, signal: logs, attributes: {plan: string}}]")) {
+        for (YamlValue item : form.items(value, "the schemas",
+                "[{tenant: acme, signal: logs, attributes: {plan: string}}]")) {
             reader.schema(item).ifPresent(schema -> {
                 Optional<TenantSchema> before =
                         lines.keySet().stream().filter(earlier -> earlier.hides(schema)).findFirst();
@@ -46,7 +47,8 @@ final class SchemaReader {
                     form.wrong(item.line(), "no row can match this schema, because the one in line "
                             + lines.get(before.get()) + " comes first and matches " + before.get().tenant()
                                     .map(tenant -> "tenant " + tenant).orElse("all tenants")
-                            + " and " + schema.signal().label() + ": remove one, or put the one for a single tenant first");
+                            + " and " + schema.signal().label()
+                            + ": remove one, or put the one for a single tenant first");
                 } else {
                     lines.put(schema, item.line());
                 }
@@ -111,8 +113,8 @@ final class SchemaReader {
         Field required = fields.get("required");
         boolean isRequired = required != null && isTrue(key, required);
         Field values = fields.get("values");
-        return type.map(known ->
-                new Declared(known, isRequired, values == null ? List.of() : values(key, known, values)));
+        return type
+                .map(known -> new Declared(known, isRequired, values == null ? List.of() : values(key, known, values)));
     }
 
     private Optional<Type> type(String key, Field field) {

@@ -180,7 +180,7 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
                     case Empty _ -> List.of();
                     case Text(String text, _) when text.isBlank() -> List.of();
                     case Items(List<YamlValue> items, _) -> type.entries(items, parts);
-                    case Text _, Fields _ -> List.of(type.reader.read(value, parts));
+                    case Text _,Fields _ -> List.of(type.reader.read(value, parts));
                 },
                 values -> values.stream().map(type.writer).collect(Collectors.joining(", ", "[", "]")),
                 type.secret);

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the parts of a YAML file, and collects all its mistakes with their lines. A part with a mistake is left out, so
-/// that the rest can be checked too. Not thread-safe.
+/// Reads the parts of a YAML file, and collects all its mistakes with their lines. A part with a mistake is left out,
+/// so that the rest can be checked too. Not thread-safe.
 public final class YamlForm {
     private final IntFunction<String> place;
     private final List<String> mistakes = new ArrayList<>();
@@ -25,7 +25,8 @@ public final class YamlForm {
         this(line -> file + (line > 0 ? ":" + line : ""));
     }
 
-    /// @param place returns the beginning of a message about a line, such as `FILE:LINE`; the line is 0 if it is unknown
+    /// @param place returns the beginning of a message about a line, such as `FILE:LINE`; the line is 0 if it is
+    ///     unknown
     YamlForm(IntFunction<String> place) {
         this.place = place;
     }
@@ -67,7 +68,7 @@ public final class YamlForm {
         return switch (value) {
             case Empty _ -> List.of();
             case Items(List<YamlValue> items, _) -> items;
-            case Text _, Fields _ -> {
+            case Text _,Fields _ -> {
                 wrong(value.line(), what + " must be a list, such as " + form);
                 yield List.of();
             }

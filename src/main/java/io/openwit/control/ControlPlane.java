@@ -95,8 +95,9 @@ public final class ControlPlane implements Stepper {
             }
             telemetry.alarms().clear(Alarm.CONTROL_WITHOUT_POSTGRES);
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.CONTROL_WITHOUT_POSTGRES, e.getMessage() + "; no control node leads once the lease has ended;"
-                    + " then each node can be drained only at its own admin address");
+            telemetry.alarms().raise(Alarm.CONTROL_WITHOUT_POSTGRES,
+                    e.getMessage() + "; no control node leads once the lease has ended;"
+                            + " then each node can be drained only at its own admin address");
         }
         if (isLeading()) {
             look();

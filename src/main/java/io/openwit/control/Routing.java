@@ -24,8 +24,8 @@ public final class Routing {
 
     private Routing() {}
 
-    /// How well a node can take new rows, the best first. Only the nodes of the best class that has any are used. So the
-    /// last node is never left out.
+    /// How well a node can take new rows, the best first. Only the nodes of the best class that has any are used. So
+    /// the last node is never left out.
     public enum Fitness {
         FREE,
         /// Its buffers are full, or the control plane has found it overloaded. It refuses a part of the rows.

@@ -164,23 +164,27 @@ public final class BatchLetters implements PacedScrub.Check {
             telemetry.alarms().clear(Alarm.DEAD_LETTERS);
         } else {
             BatchLetter last = letters.lastEntry().getValue();
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS, letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
-                    + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
-                    + "; see `openwit deadletter ls`");
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS,
+                    letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
+                            + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
+                            + "; see `openwit deadletter ls`");
         }
         if (spoiled.isEmpty()) {
             telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, directory.toString());
         } else {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(), "refused batches with a damaged file: "
-                    + spoiled.size() + ", the first " + spoiled.firstKey() + ": " + spoiled.firstEntry().getValue()
-                    + "; restore their rows from the archive with `openwit archive restore`");
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(),
+                    "refused batches with a damaged file: "
+                            + spoiled.size() + ", the first " + spoiled.firstKey() + ": "
+                            + spoiled.firstEntry().getValue()
+                            + "; restore their rows from the archive with `openwit archive restore`");
         }
         if (damaged.isEmpty()) {
             telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED);
         } else {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, "refused batches that cannot be sent again: " + damaged.size()
-                    + ", the first " + damaged.firstKey() + ": " + damaged.firstEntry().getValue().what()
-                    + "; try to restore their rows from the archive with `openwit archive restore`");
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED,
+                    "refused batches that cannot be sent again: " + damaged.size()
+                            + ", the first " + damaged.firstKey() + ": " + damaged.firstEntry().getValue().what()
+                            + "; try to restore their rows from the archive with `openwit archive restore`");
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.zip.CRC32C;
 /// {"open":1,"crc32c":"1f3a77c0",…}             a letter of an earlier release
 /// ```
 ///
-/// The marks change in place, so the checksum cannot cover them. There are two, so that one flipped bit neither hides an
-/// open letter nor brings back one that was sent.
+/// The marks change in place, so the checksum cannot cover them. There are two, so that one flipped bit neither hides
+/// an open letter nor brings back one that was sent.
 ///
 /// @param from where the line begins in its file
 /// @param to where it ends, without the line break

@@ -105,7 +105,7 @@ public class BrokerProcess implements AutoCloseable {
     /// because another process could get it in the meantime.
     public static int freePort() throws IOException {
         SecureRandom random = new SecureRandom();
-        for (int attempt = 1; ; attempt++) {
+        for (int attempt = 1;; attempt++) {
             try (ServerSocket socket = new ServerSocket(random.nextInt(FIRST_PORT, FIRST_GIVEN_OUT))) {
                 return socket.getLocalPort();
             } catch (BindException e) {
@@ -170,7 +170,7 @@ public class BrokerProcess implements AutoCloseable {
         Map<TopicPartition, OffsetAndMetadata> committed =
                 answer(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
         Map<TopicPartition, ListOffsetsResultInfo> ends = answer(admin.listOffsets(
-                        partitions.stream().collect(toMap(partition -> partition, _ -> OffsetSpec.latest())))
+                partitions.stream().collect(toMap(partition -> partition, _ -> OffsetSpec.latest())))
                 .all());
         return ends.entrySet().stream().allMatch(end -> {
             OffsetAndMetadata next = committed.get(end.getKey());

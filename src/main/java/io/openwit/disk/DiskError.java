@@ -40,7 +40,8 @@ public final class DiskError {
     }
 
     private static boolean says(IOException e, List<String> texts) {
-        @Nullable String message = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
+        @Nullable
+        String message = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
         String lower = message == null ? "" : message.toLowerCase(Locale.ROOT);
         return texts.stream().anyMatch(lower::contains);
     }

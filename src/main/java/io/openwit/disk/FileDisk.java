@@ -48,7 +48,7 @@ public final class FileDisk implements Disk {
         try (FileChannel file = FileChannel.open(path, CREATE, TRUNCATE_EXISTING, WRITE, DIRECT)) {
             ByteBuffer zeros =
                     ByteBuffer.allocateDirect(DIRECT_BYTES + DIRECT_ALIGNMENT).alignedSlice(DIRECT_ALIGNMENT);
-            for (long at = 0; at < bytes; ) {
+            for (long at = 0; at < bytes;) {
                 at += file.write(zeros.clear().limit((int) Math.min(DIRECT_BYTES, bytes - at)), at);
             }
             file.force(false);

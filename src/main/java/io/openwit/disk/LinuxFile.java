@@ -22,7 +22,7 @@ final class LinuxFile implements AutoCloseable {
     static final int WRITE_ONLY = 0x80001;
 
     private static final MethodHandle OPEN = call(
-                    "open", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT), Linker.Option.firstVariadicArg(2))
+            "open", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT), Linker.Option.firstVariadicArg(2))
             .orElseThrow();
     private static final MethodHandle CLOSE = call("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT)).orElseThrow();
 

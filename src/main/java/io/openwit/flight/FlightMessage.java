@@ -201,7 +201,7 @@ public final class FlightMessage implements PutMessage {
     ///
     /// @param target has room for [#bodyBytes]
     public void copyBody(ByteBuffer target) throws IOException {
-        for (int left = bodyBytes; left > 0; ) {
+        for (int left = bodyBytes; left > 0;) {
             int copied = copyPiece(left, target);
             if (copied == 0) {
                 throw new EOFException("FlightData ends " + left + " bytes before the end of its body");

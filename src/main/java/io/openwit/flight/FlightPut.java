@@ -21,7 +21,7 @@ public final class FlightPut {
     public static final String SERVICE = GrpcMethod.FLIGHT_PUT.service();
 
     public static final MethodDescriptor<PutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
-                    new FlightData(), new PutResult())
+            new FlightData(), new PutResult())
             .setType(MethodType.BIDI_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
             .build();

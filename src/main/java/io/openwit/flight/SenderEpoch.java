@@ -29,7 +29,7 @@ public record SenderEpoch(NodeId sender, long epoch) {
     public static final String TYPE = "openwit.sender-epoch";
 
     public static final MethodDescriptor<SenderEpoch, byte[]> METHOD = MethodDescriptor.newBuilder(
-                    new Action(), new FlightPut.PutResult())
+            new Action(), new FlightPut.PutResult())
             .setType(MethodType.SERVER_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_ACTION.fullName())
             .build();

@@ -38,18 +38,18 @@ import java.util.function.Function;
 
 /// Shows what the gateway would store of a request, without storing it. Thread-safe; one request runs at a time.
 ///
-/// Design note: each request gets a gateway of its own, whose ingest node keeps the rows in memory. So a dry run takes the
-/// same path as a real request, and touches neither the metrics nor the dead letters nor the WAL of this process.
+/// Design note: each request gets a gateway of its own, whose ingest node keeps the rows in memory. So a dry run takes
+/// the same path as a real request, and touches neither the metrics nor the dead letters nor the WAL of this process.
 public final class DryRun {
     /// Most bytes of a request that a running node tries out, because its rows are in memory several times.
     public static final int MAX_BYTES = 4 << 20;
 
-    /// Most dry runs in progress, of which one is running. Further ones are throttled, so that they do not take the places
-    /// of real requests.
+    /// Most dry runs in progress, of which one is running. Further ones are throttled, so that they do not take the
+    /// places of real requests.
     static final int MAX_WAITING = 8;
 
-    /// Most bytes of the rows that would be stored, as protobuf. They can be many times their request, because each batch
-    /// repeats the resource.
+    /// Most bytes of the rows that would be stored, as protobuf. They can be many times their request, because each
+    /// batch repeats the resource.
     private static final int MAX_STORED_BYTES = 32 << 20;
 
     private static final String SOURCE = "dry-run";
@@ -165,7 +165,8 @@ public final class DryRun {
                 outcome, stored.request, List.copyOf(reasons.lines()), mended(telemetry.metrics(), caller, signal));
     }
 
-    /// The rows of all batches as one request. Requests in protobuf can be joined, because they only have repeated fields.
+    /// The rows of all batches as one request. Requests in protobuf can be joined, because they only have repeated
+    /// fields.
     private static final class StoredRows {
         final ByteSink request = new ByteSink(MAX_STORED_BYTES);
         boolean isTooLarge;

@@ -4,8 +4,8 @@ package io.openwit.gateway;
 public enum Encoding {
     /// An OTLP export request in protobuf.
     PROTOBUF,
-    /// The same from a dead letter, whose attributes were dropped and hashed by the operator's rules before it was kept.
-    /// Its hashes are not hashed again. No client can send it.
+    /// The same from a dead letter, whose attributes were dropped and hashed by the operator's rules before it was
+    /// kept. Its hashes are not hashed again. No client can send it.
     PROTOBUF_REDACTED,
     /// An OTLP export request in JSON, as in the OTLP specification.
     JSON,

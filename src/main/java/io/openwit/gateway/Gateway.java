@@ -274,8 +274,8 @@ public final class Gateway implements AutoCloseable {
         }
         return isRecord
                 ? pending
-                : new Answered(pending, pending.outcome().thenCompose(outcome ->
-                        failed.answer(request, content, again, outcome)));
+                : new Answered(pending,
+                        pending.outcome().thenCompose(outcome -> failed.answer(request, content, again, outcome)));
     }
 
     /// A request whose outcome is followed by further steps.

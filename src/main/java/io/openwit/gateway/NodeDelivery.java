@@ -111,7 +111,7 @@ final class NodeDelivery {
         if (!to.name().equals(key.route().name())) {
             metrics.reroutes.labelValues("node_out").inc();
         }
-        for (int attempt = 1; ; attempt++) {
+        for (int attempt = 1;; attempt++) {
             Outcome outcome = consume(to, batch, rows);
             if (attempt == 1 && outcome instanceof Accepted) {
                 // The memory can be reused only after a first, successful attempt. After a failure, an earlier call may

@@ -242,7 +242,8 @@ final class OpenBatches {
         remember(batch.key());
         Batch sealed;
         try (var timing = batch.timing()) {
-            timing.with(SpanAttribute.TENANT, batch.key().tenant().value()).with(SpanAttribute.ROWS, batch.columns().rows());
+            timing.with(SpanAttribute.TENANT, batch.key().tenant().value()).with(SpanAttribute.ROWS,
+                    batch.columns().rows());
             sealed = batch.columns().seal(sealer, batch.sources(origins.get()));
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {

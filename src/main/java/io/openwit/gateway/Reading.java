@@ -95,8 +95,8 @@ final class Reading implements PartTarget {
 
     /// Whether a batch with a single row is too large for a message. Then smaller pieces do not help.
     boolean hasLargeRow() {
-        return parts.stream().map(part -> part.batch.columns()).anyMatch(columns ->
-                columns.rows() == 1 && columns.messageBytes() > Columns.MAX_MESSAGE_BYTES);
+        return parts.stream().map(part -> part.batch.columns())
+                .anyMatch(columns -> columns.rows() == 1 && columns.messageBytes() > Columns.MAX_MESSAGE_BYTES);
     }
 
     /// Removes all parts, so that the request can be read again. The next parts get their own batches. So a resent

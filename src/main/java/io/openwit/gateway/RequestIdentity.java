@@ -96,7 +96,7 @@ final class RequestIdentity {
         mayBeTaken |= switch (outcome) {
             case Accepted accepted -> accepted.rows() + accepted.duplicates() > 0;
             case Unavailable _ -> true;
-            case Throttled _, Rejected _ -> false;
+            case Throttled _,Rejected _ -> false;
         };
     }
 

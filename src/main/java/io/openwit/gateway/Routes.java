@@ -33,10 +33,11 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
         return new Routes(table, routes, false);
     }
 
-    /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried or takes no new
-    /// rows. If all nodes have been tried, the choice begins again.
+    /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried or takes no
+    /// new rows. If all nodes have been tried, the choice begins again.
     ///
-    /// All batches of a tenant and signal from one lost node get the same stand-in, so that it recognises their repeats.
+    /// All batches of a tenant and signal from one lost node get the same stand-in, so that it recognises their
+    /// repeats.
     ///
     /// @param own the route of the batch
     /// @param tried the nodes that did not answer

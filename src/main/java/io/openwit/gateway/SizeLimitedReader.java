@@ -15,8 +15,8 @@ import io.openwit.otlp.wire.MalformedRequestException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large in
-/// columns is read again with narrower limits. Owned by one worker.
+/// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
+/// in columns is read again with narrower limits. Owned by one worker.
 final class SizeLimitedReader {
     /// Smallest limit to which rows are cut. A row that still does not fit in a message is refused.
     private static final int MIN_ROW_BYTES = 64 << 10;

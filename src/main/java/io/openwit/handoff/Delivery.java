@@ -100,7 +100,7 @@ final class Delivery {
             case Ready _ -> !(from instanceof Leaving || isFinal(from));
             // After a refusal or a broken stream, or because the dead letters have no room.
             case Postponed _ -> from instanceof Waiting || from instanceof InFlight || from instanceof Leaving;
-            case Held _, Leaving _ -> from instanceof Waiting;
+            case Held _,Leaving _ -> from instanceof Waiting;
             case InFlight _ -> from instanceof Held;
             case Stored _ -> from instanceof InFlight;
             case Skipped _ -> from instanceof Read || from instanceof Waiting || from instanceof Leaving;

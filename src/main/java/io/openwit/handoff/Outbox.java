@@ -235,7 +235,8 @@ final class Outbox {
     /// @return null if the rows cannot be opened; the batch moves to the dead letters then
     private @Nullable Prepared prepare(Lane lane, Delivery delivery, Frame frame, long now) throws IOException {
         try (Telemetry.Timing _ =
-                telemetry.begin(Stage.PLAN).with(SpanAttribute.BATCH_ID, delivery.idText).with(SpanAttribute.SIGNAL, lane.signal.label())) {
+                telemetry.begin(Stage.PLAN).with(SpanAttribute.BATCH_ID, delivery.idText).with(SpanAttribute.SIGNAL,
+                        lane.signal.label())) {
             List<PutMessage> messages = reader.messages(frame);
             lane.take(delivery, new Delivery.Held());
             if (lane.isAlone) {

@@ -66,7 +66,8 @@ public final class Redrive {
         return new Result(stored, refused);
     }
 
-    private static ByteBuffer rows(BatchLetters letters, BatchLetter letter) throws IOException, MalformedBatchException {
+    private static ByteBuffer rows(BatchLetters letters, BatchLetter letter)
+            throws IOException, MalformedBatchException {
         if (letter.stage().equals(Refusals.READ)) {
             throw new MalformedBatchException(letter.reason());
         }

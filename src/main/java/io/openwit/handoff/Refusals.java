@@ -141,10 +141,9 @@ final class Refusals {
         refusingSinceNanos = null;
         TenantId tenant = delivery.history.sentAloneFor();
         if (tenant != null) {
-            suspects.computeIfPresent(new Source(tenant, signal), (source, before) ->
-                    before.taken + 1 >= TAKEN_IN_A_ROW
-                            ? null
-                            : new Suspicion(before.refusedAtNanos, before.taken + 1, false));
+            suspects.computeIfPresent(new Source(tenant, signal), (source, before) -> before.taken + 1 >= TAKEN_IN_A_ROW
+                    ? null
+                    : new Suspicion(before.refusedAtNanos, before.taken + 1, false));
         }
         settle(delivery);
         try {
@@ -177,7 +176,8 @@ final class Refusals {
     boolean refusedAlone(Signal signal, Delivery delivery, long now) {
         refusedTogether(delivery, now);
         delivery.history.countRefusal();
-        boolean isProven = delivery.history.refusals() >= MAX_REFUSALS && hasTakenSince(delivery.history.refusedSinceNanos());
+        boolean isProven =
+                delivery.history.refusals() >= MAX_REFUSALS && hasTakenSince(delivery.history.refusedSinceNanos());
         TenantId tenant = delivery.history.sentAloneFor();
         if (tenant != null) {
             Source source = new Source(tenant, signal);

@@ -142,7 +142,8 @@ final class StreamFailures {
         lane.failed(now, why);
         refusals.trouble();
         telemetry.alarms().raise(
-                Alarm.STORAGE_UNREACHABLE, endpoint, endpoint + ": " + why + "; batches are kept and sent when it is back");
+                Alarm.STORAGE_UNREACHABLE, endpoint,
+                endpoint + ": " + why + "; batches are kept and sent when it is back");
     }
 
     /// The endpoint has taken a batch, so it works and knows this node.

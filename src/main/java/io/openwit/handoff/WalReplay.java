@@ -18,7 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the batches that a lost node still owes to storage, from its WAL or from a copy of it. The files are only read.
+/// Sends the batches that a lost node still owes to storage, from its WAL or from a copy of it. The files are only
+/// read.
 ///
 /// Each batch keeps its id, so an endpoint drops the batches that it has already. The replay may therefore be
 /// interrupted and repeated, and the node may start again later and send the same batches. Besides the batches in

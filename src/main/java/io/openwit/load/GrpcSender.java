@@ -132,7 +132,8 @@ final class GrpcSender implements Sender {
                 delay >= 0 ? new Answer.Again(delay, true, why) : new Answer.Refused(why);
             case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new Answer.Again(delay, false, why);
             case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
-                    UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED -> new Answer.Refused(why);
+                    UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
+                new Answer.Refused(why);
         };
     }
 

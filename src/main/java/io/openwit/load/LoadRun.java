@@ -380,7 +380,8 @@ public final class LoadRun implements AutoCloseable {
                     tally.refused(request);
                     refusal(signal.label() + " refused: " + refused.why());
                 }
-                case Answer.Again _ -> {}
+                case Answer.Again _ -> {
+                }
             }
             return true;
         }
@@ -391,13 +392,14 @@ public final class LoadRun implements AutoCloseable {
                 case Answer.Acknowledged acknowledged -> tally.duplicateAcknowledged();
                 case Answer.Refused refused ->
                     refusal(export.signal().label() + " refused when sent twice: " + refused.why());
-                case Answer.Again _ -> {}
+                case Answer.Again _ -> {
+                }
             }
         }
 
         /// Sends a request until it has a final answer, or the run ends.
         private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
-            for (int failures = 0; ; failures++) {
+            for (int failures = 0;; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout().toNanos());
                 tally.bytesSent.addAndGet(export.body().remaining());

@@ -99,7 +99,7 @@ public final class OtlpGenerator {
             }
             case METRICS -> {
                 points.collect(from, resource);
-                for (long last = to - 1; last >= from; ) {
+                for (long last = to - 1; last >= from;) {
                     long first = Math.max(from, PointRows.firstOfMetric(last));
                     out.ensure(MAX_ROW_BYTES * (int) (last - first + 1));
                     points.writeMetric(out, first, last);

@@ -109,7 +109,8 @@ final class PointRows {
         Kind kind = KIND_OF_ROW[(int) (first % PERIOD)];
         int mark = out.mark();
         switch (kind) {
-            case GAUGE, SUMMARY -> {}
+            case GAUGE, SUMMARY -> {
+            }
             case SUM -> {
                 out.number(3, 1);
                 out.number(2, CUMULATIVE);

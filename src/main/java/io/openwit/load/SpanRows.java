@@ -27,16 +27,16 @@ final class SpanRows {
 
     /// The most common names come first.
     private static final byte[][] NAMES = Stream.of(
-                    "GET /products/{product}", "HGETALL session", "oteldemo.Currency/Convert", "SELECT products",
-                    "GET /", "oteldemo.Cart/GetCart", "publish events", "oteldemo.Catalog/GetProduct", "GET /cart",
-                    "SELECT orders", "GET /search", "oteldemo.Ads/GetAds", "render page", "EXPIRE session",
-                    "oteldemo.Catalog/ListProducts", "GET /recommendations", "POST /cart", "resolve feature flag",
-                    "oteldemo.Cart/AddItem", "GET /orders/{order}", "SELECT prices", "process events",
-                    "oteldemo.Recommendation/List", "POST /checkout", "INSERT order_items", "oteldemo.Payment/Charge",
-                    "oteldemo.Shipping/GetQuote", "UPDATE inventory", "POST /login", "SELECT users",
-                    "authorise payment", "oteldemo.Email/SendConfirmation", "INSERT orders", "GET /users/{user}",
-                    "POST /payments", "oteldemo.Shipping/ShipOrder", "DELETE /cart/{item}", "DEL session",
-                    "GET /health", "COMMIT")
+            "GET /products/{product}", "HGETALL session", "oteldemo.Currency/Convert", "SELECT products",
+            "GET /", "oteldemo.Cart/GetCart", "publish events", "oteldemo.Catalog/GetProduct", "GET /cart",
+            "SELECT orders", "GET /search", "oteldemo.Ads/GetAds", "render page", "EXPIRE session",
+            "oteldemo.Catalog/ListProducts", "GET /recommendations", "POST /cart", "resolve feature flag",
+            "oteldemo.Cart/AddItem", "GET /orders/{order}", "SELECT prices", "process events",
+            "oteldemo.Recommendation/List", "POST /checkout", "INSERT order_items", "oteldemo.Payment/Charge",
+            "oteldemo.Shipping/GetQuote", "UPDATE inventory", "POST /login", "SELECT users",
+            "authorise payment", "oteldemo.Email/SendConfirmation", "INSERT orders", "GET /users/{user}",
+            "POST /payments", "oteldemo.Shipping/ShipOrder", "DELETE /cart/{item}", "DEL session",
+            "GET /health", "COMMIT")
             .map(Vocabulary::utf8)
             .toArray(byte[][]::new);
 

@@ -121,7 +121,8 @@ public final class BatchFinder {
     }
 
     private static Optional<Instant> time(ResultSet row, String column) throws SQLException {
-        @Nullable OffsetDateTime at = row.getObject(column, OffsetDateTime.class);
+        @Nullable
+        OffsetDateTime at = row.getObject(column, OffsetDateTime.class);
         return at == null ? Optional.empty() : Optional.of(at.toInstant());
     }
 

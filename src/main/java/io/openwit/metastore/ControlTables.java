@@ -41,7 +41,7 @@ public final class ControlTables implements ControlStore {
                 upsert.executeUpdate();
             }
             try (PreparedStatement select =
-                            connection.prepareStatement("select holder, term from openwit_control_lease");
+                    connection.prepareStatement("select holder, term from openwit_control_lease");
                     ResultSet rows = select.executeQuery()) {
                 rows.next();
                 return new Lease(rows.getString(1), rows.getLong(2));

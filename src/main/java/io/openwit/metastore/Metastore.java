@@ -55,7 +55,6 @@ public final class Metastore implements Stepper {
     /// The longest time between two writes, and so until a restored snapshot is detected.
     private static final long CHECK_NANOS = 5 * SECOND_NANOS;
 
-
     private final MetadataTables tables;
     private final Follower follower;
     private final List<WatchedPosition> watched;
@@ -228,7 +227,8 @@ public final class Metastore implements Stepper {
         if (found.position() > Math.max(start.logEnd(), ours)) {
             telemetry
                     .alarms()
-                    .raise(Alarm.LOG_SET_BACK, "Postgres at " + tables.shown() + " knows the WAL of node " + start.node()
+                    .raise(Alarm.LOG_SET_BACK, "Postgres at " + tables.shown() + " knows the WAL of node "
+                            + start.node()
                             + " up to " + found.position() + ", but the WAL ended at " + start.logEnd()
                             + ": the data directory was restored from an old copy; later batches are lost unless"
                             + " storage has them");
@@ -347,6 +347,7 @@ public final class Metastore implements Stepper {
     private void failed(String detail) {
         known = null;
         retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
-        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE, detail + "; the node still accepts batches, and adds them to Postgres later");
+        telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE,
+                detail + "; the node still accepts batches, and adds them to Postgres later");
     }
 }

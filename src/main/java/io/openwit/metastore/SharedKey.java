@@ -25,7 +25,7 @@ public final class SharedKey {
                 insert.executeUpdate();
             }
             try (PreparedStatement select =
-                            connection.prepareStatement("select high, low from openwit_fingerprint_key");
+                    connection.prepareStatement("select high, low from openwit_fingerprint_key");
                     ResultSet rows = select.executeQuery()) {
                 rows.next();
                 return new FingerprintKey(rows.getLong(1), rows.getLong(2));

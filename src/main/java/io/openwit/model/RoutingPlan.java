@@ -11,7 +11,8 @@ import java.util.Set;
 /// @param draining nodes that an operator wants to empty
 /// @param overloaded nodes that are too full, until they have room again
 public record RoutingPlan(long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded)
-        implements Comparable<RoutingPlan> {
+        implements
+            Comparable<RoutingPlan> {
     /// The plan without a control plane.
     public static final RoutingPlan NONE = new RoutingPlan(0, 0, Set.of(), Set.of());
 

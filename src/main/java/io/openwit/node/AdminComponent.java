@@ -67,9 +67,9 @@ final class AdminComponent {
                 () -> schemas,
                 cluster.page());
         AdminConfig config = AdminConfig.of(
-                        wiring.get(ConfigKeys.ADMIN_BIND),
-                        wiring.get(ConfigKeys.ADMIN_PORT),
-                        wiring.get(ConfigKeys.PROMETHEUS))
+                wiring.get(ConfigKeys.ADMIN_BIND),
+                wiring.get(ConfigKeys.ADMIN_PORT),
+                wiring.get(ConfigKeys.PROMETHEUS))
                 .with(credentials.ofScrapers(), wiring.tls().door(ConfigKeys.ADMIN_TLS));
         return new AdminServer(config, api, wiring.telemetry(), wiring.virtualThreads());
     }

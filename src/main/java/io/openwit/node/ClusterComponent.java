@@ -121,7 +121,8 @@ final class ClusterComponent {
 
     /// Takes part in the control plane. Call this only if [#canLead].
     ControlComponent startControl() {
-        ControlComponent control = ControlComponent.start(wiring, store.orElseThrow(), gossip.orElseThrow(), state.epoch());
+        ControlComponent control =
+                ControlComponent.start(wiring, store.orElseThrow(), gossip.orElseThrow(), state.epoch());
         state.announcePlan(control::plan);
         wakeControl = control::wake;
         return control;

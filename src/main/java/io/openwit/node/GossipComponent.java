@@ -47,8 +47,7 @@ final class GossipComponent {
         Optional<HostPort> listen = GossipRules.listen(wiring.config());
         if (listen.isEmpty()) {
             // A node without a cluster sees itself.
-            own.roles().forEach(role ->
-                    wiring.telemetry().metrics().nodesHealthy.labelValues(role.label()).set(1));
+            own.roles().forEach(role -> wiring.telemetry().metrics().nodesHealthy.labelValues(role.label()).set(1));
             return Optional.empty();
         }
         try {
@@ -112,7 +111,8 @@ final class GossipComponent {
                         byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);
                         if (text.length < SharedSecret.MIN_BYTES) {
                             throw new MistakenFileException(file.get() + ":1: the secret must have at least "
-                                    + SharedSecret.MIN_BYTES + " characters, such as the output of openssl rand -hex 32");
+                                    + SharedSecret.MIN_BYTES
+                                    + " characters, such as the output of openssl rand -hex 32");
                         }
                         return before.map(old -> old.replacedBy(text, wiring.clocks().monotonicNanos()))
                                 .orElseGet(() -> new SharedSecret(text));

@@ -84,7 +84,8 @@ final class IngestComponent {
     /// Opens the WAL, and starts its threads. Opens no door yet.
     ///
     /// @param metadata the caller stops it, after this component
-    static IngestComponent start(Wiring wiring, MetadataComponent metadata, HandoffComponent.Target target, Predicate<String> gateways)
+    static IngestComponent start(Wiring wiring, MetadataComponent metadata, HandoffComponent.Target target,
+            Predicate<String> gateways)
             throws IOException, CommandException, InterruptedException {
         Disk disk = new FileDisk();
         IngestConfig config = config(wiring);
@@ -194,7 +195,8 @@ final class IngestComponent {
             Telemetry telemetry = wiring.telemetry();
             ArchiveScrub scrub = new ArchiveScrub(archiveDirectory(), disk, randomOfOneThread(), telemetry.alarms());
             loops.start(
-                    "archive-scrub", new PacedScrub(scrub, wiring.clocks(), telemetry.metrics().archiveBytesScrubbed::inc));
+                    "archive-scrub",
+                    new PacedScrub(scrub, wiring.clocks(), telemetry.metrics().archiveBytesScrubbed::inc));
         }
     }
 
@@ -282,7 +284,8 @@ final class IngestComponent {
                 wiring.clocks(),
                 wiring.telemetry().alarms());
         wiring.loops().start("successor", new SuccessorWatch(
-                node.fencing(), replacement::findSuccessor, metastore::askedNanos, replacement::yieldTo, wiring.clocks()));
+                node.fencing(), replacement::findSuccessor, metastore::askedNanos, replacement::yieldTo,
+                wiring.clocks()));
     }
 
     void stopWatchingForSuccessor() {

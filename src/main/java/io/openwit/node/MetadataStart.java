@@ -7,7 +7,8 @@ import java.util.concurrent.FutureTask;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Starts the metadata component in the background, because an embedded Postgres takes seconds. Storage is opened meanwhile.
+/// Starts the metadata component in the background, because an embedded Postgres takes seconds. Storage is opened
+/// meanwhile.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 

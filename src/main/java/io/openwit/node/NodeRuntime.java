@@ -68,8 +68,7 @@ public final class NodeRuntime {
         Telemetry counting = new Telemetry(clocks, tracing.spans());
         telemetry = counting;
         MemoryPlan memory = MemoryPlan.ofProcess(config);
-        memory.parts().forEach((part, bytes) ->
-                counting.metrics().memoryLimitBytes.labelValues(part).set(bytes));
+        memory.parts().forEach((part, bytes) -> counting.metrics().memoryLimitBytes.labelValues(part).set(bytes));
         LOG.log(
                 memory.fits() ? Level.INFO : Level.WARNING,
                 "memory: {0}{1}",
@@ -167,8 +166,8 @@ public final class NodeRuntime {
         return followerLag.getAsLong();
     }
 
-    /// Stops all started components in reverse order. A component that fails to stop is logged, and the others are stopped all
-    /// the same. Call this after [#start] has returned or thrown. A second call does nothing.
+    /// Stops all started components in reverse order. A component that fails to stop is logged, and the others are
+    /// stopped all the same. Call this after [#start] has returned or thrown. A second call does nothing.
     public synchronized void stop() {
         goodbyes.run();
         stops.run();

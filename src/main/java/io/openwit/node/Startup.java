@@ -175,7 +175,8 @@ final class Startup {
     }
 
     /// @param storage empty if batches go to the configured endpoints
-    private IngestComponent startIngest(ClusterComponent cluster, MetadataStart metadata, Optional<StorageComponent> storage)
+    private IngestComponent startIngest(ClusterComponent cluster, MetadataStart metadata,
+            Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();
         HandoffComponent.Target target = new HandoffComponent.Target(
@@ -233,14 +234,16 @@ final class Startup {
     }
 
     /// @return empty if this node reads no Kafka
-    private Optional<KafkaDoor> openClientDoors(ClusterComponent cluster, GatewayComponent gateway, RefusedInput refused)
+    private Optional<KafkaDoor> openClientDoors(ClusterComponent cluster, GatewayComponent gateway,
+            RefusedInput refused)
             throws CommandException {
         gateway.openDoors();
         if (!wiring.get(ConfigKeys.KAFKA_ENABLED)) {
             return Optional.empty();
         }
         Drain drain = cluster.drain();
-        KafkaDoor door = new KafkaDoor(() -> new KafkaComponent(wiring, gateway.gateway(), refused.records()), drain.drains());
+        KafkaDoor door =
+                new KafkaDoor(() -> new KafkaComponent(wiring, gateway.gateway(), refused.records()), drain.drains());
         stops.add("kafka", door::stop);
         admin.show(door);
         drain.onChange(door::drain);

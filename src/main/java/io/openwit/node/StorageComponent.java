@@ -46,7 +46,8 @@ final class StorageComponent {
     /// Recovers the data of earlier runs, and opens the Flight door.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
-    static StorageComponent start(Wiring wiring, Optional<Predicate<String>> tokens) throws IOException, CommandException {
+    static StorageComponent start(Wiring wiring, Optional<Predicate<String>> tokens)
+            throws IOException, CommandException {
         HostPort bind = wiring.get(ConfigKeys.STORAGE_BIND);
         StorageConfig config = StorageConfig.of(wiring.directory().resolve("storage"), bind.host(), bind.port())
                 .withFlush(

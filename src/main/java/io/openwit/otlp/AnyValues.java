@@ -118,7 +118,7 @@ public final class AnyValues {
                 case ValueTag.STRING_VALUE, ValueTag.ARRAY_VALUE, ValueTag.KVLIST_VALUE, ValueTag.BYTES_VALUE -> {
                     byte member = (byte) (tag == ValueTag.STRING_VALUE ? 's'
                             : tag == ValueTag.ARRAY_VALUE ? 'a'
-                            : tag == ValueTag.KVLIST_VALUE ? 'k' : 'x');
+                                    : tag == ValueTag.KVLIST_VALUE ? 'k' : 'x');
                     long part = wire.slice(p, end);
                     p = Slice.end(part);
                     checkNested(found, foundContent, depth);
@@ -136,7 +136,7 @@ public final class AnyValues {
                     p = tag == ValueTag.DOUBLE_VALUE ? p + 8 : wire.next;
                     found = (byte) (tag == ValueTag.BOOL_VALUE ? 'b'
                             : tag == ValueTag.INT_VALUE ? 'i'
-                            : tag == ValueTag.DOUBLE_VALUE ? 'd' : 'n');
+                                    : tag == ValueTag.DOUBLE_VALUE ? 'd' : 'n');
                     foundContent = tag == ValueTag.STRING_VALUE_STRINDEX ? 0
                             : tag == ValueTag.BOOL_VALUE && number != 0 ? 1 : number;
                 }

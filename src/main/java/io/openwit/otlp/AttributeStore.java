@@ -261,8 +261,8 @@ final class AttributeStore {
             int from = Slice.at(contents[i]);
             if (Slice.length(contents[i]) != length
                     || ((LittleEndian.getLong(bytes, from) ^ first
-                                            | LittleEndian.getLong(bytes, from + last) ^ end)
-                                    & mask)
+                            | LittleEndian.getLong(bytes, from + last) ^ end)
+                            & mask)
                             != 0) {
                 return false;
             }

@@ -64,7 +64,8 @@ final class Exemplars extends InnerRows {
                     value.set(i, PointValues.INT, wire.fixed64(at, end));
                     at += 8;
                 }
-                case ExemplarTag.FILTERED_ATTRIBUTES -> at = attributes.addRun(ExemplarTag.FILTERED_ATTRIBUTES, at, end);
+                case ExemplarTag.FILTERED_ATTRIBUTES ->
+                    at = attributes.addRun(ExemplarTag.FILTERED_ATTRIBUTES, at, end);
                 default -> at = wire.skip(head, end);
             }
         }

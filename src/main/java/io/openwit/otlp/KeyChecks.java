@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What the operator's rules say of the keys in one attribute list of a row. It is computed once for all rows with these
-/// keys. Not thread-safe.
+/// What the operator's rules say of the keys in one attribute list of a row. It is computed once for all rows with
+/// these keys. Not thread-safe.
 ///
 /// All arrays are in the order received.
 final class KeyChecks {
@@ -132,7 +132,8 @@ final class KeyChecks {
         return tally;
     }
 
-    @Nullable RejectReason fault() {
+    @Nullable
+    RejectReason fault() {
         return fault;
     }
 

@@ -54,7 +54,8 @@ final class KeyList {
     private String @Nullable [] texts;
 
     /// What the schema says of these keys. Only the lists of rows have it, after [RowJudge] has seen them.
-    @Nullable KeyChecks checks;
+    @Nullable
+    KeyChecks checks;
 
     /// Version of the map to which [#numbers] belong.
     private long mapVersion;

@@ -220,8 +220,8 @@ final class KeyNames {
         }
         bytes = Arrays.copyOf(out.array(), out.size() + Bytes.SLACK);
         services = IntStream.concat(
-                        stored.stream().filter(each -> each.name().equals(SERVICE)).mapToInt(Named::place),
-                        stored.stream().filter(each -> each.received().equals(SERVICE)).mapToInt(Named::place))
+                stored.stream().filter(each -> each.name().equals(SERVICE)).mapToInt(Named::place),
+                stored.stream().filter(each -> each.received().equals(SERVICE)).mapToInt(Named::place))
                 .toArray();
     }
 
@@ -254,8 +254,8 @@ final class KeyNames {
         return targets[place];
     }
 
-    /// The positions in the canonical order of the keys that name the service, the best one first: those that are stored
-    /// as `service.name`, then those that the client sent as `service.name`.
+    /// The positions in the canonical order of the keys that name the service, the best one first: those that are
+    /// stored as `service.name`, then those that the client sent as `service.name`.
     ///
     /// @return null if no rule changes the keys
     int @Nullable [] services() {

@@ -77,8 +77,8 @@ final class KeyPrefix {
             int at = Slice.at(entry);
             if (Slice.length(entry) < length
                     || ((LittleEndian.getLong(wire, at) ^ first
-                                            | LittleEndian.getLong(wire, at + lastAt) ^ last)
-                                    & mask)
+                            | LittleEndian.getLong(wire, at + lastAt) ^ last)
+                            & mask)
                             != 0) {
                 return i;
             }

@@ -4,8 +4,8 @@ import io.openwit.otlp.rules.SeenKey;
 import io.openwit.otlp.rules.SeenKeys;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the rows that have the same keys and types, so that the counters of the keys change only once for all of them.
-/// Not thread-safe.
+/// Counts the rows that have the same keys and types, so that the counters of the keys change only once for all of
+/// them. Not thread-safe.
 ///
 /// All arrays are in the order received.
 final class KeyTally {

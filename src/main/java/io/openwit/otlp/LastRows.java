@@ -2,10 +2,11 @@ package io.openwit.otlp;
 
 import io.openwit.otlp.wire.Tags.EntryTag;
 
-/// Finds one of the last rows of a scope, so that the reader can see the fields after the rows before it reads the rows.
+/// Finds one of the last rows of a scope, so that the reader can see the fields after the rows before it reads the
+/// rows.
 ///
-/// Design note: a walk over all rows waits for memory once for each row, because the length of a row gives the position of
-/// the next one. That takes a tenth of the decoder's time.
+/// Design note: a walk over all rows waits for memory once for each row, because the length of a row gives the position
+/// of the next one. That takes a tenth of the decoder's time.
 final class LastRows {
     /// Tag of the field that contains the rows of a scope.
     static final byte TAG = EntryTag.CONTENT;

@@ -216,7 +216,8 @@ final class ListReader {
     }
 
     /// As [Secrets#inside], for the `i`th key.
-    @Nullable Verdict inside(KeyList keys, int i) {
+    @Nullable
+    Verdict inside(KeyList keys, int i) {
         Secrets secrets = rules.secrets();
         return secrets.reachesIntoValues() ? secrets.inside(keys.texts()[i]) : null;
     }

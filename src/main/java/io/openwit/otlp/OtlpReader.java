@@ -253,8 +253,8 @@ public final class OtlpReader {
     /// write the URL after the rows, and may write the fields in any order. Parts of a split Resource or Scope are
     /// merged.
     ///
-    /// In a long scope the first pass jumps to [LastRows]. The caller compares [#laterFields] with the fields that it sees when it
-    /// reads the rows.
+    /// In a long scope the first pass jumps to [LastRows]. The caller compares [#laterFields] with the fields that it
+    /// sees when it reads the rows.
     private void findEnvelope(Signal signal, boolean resource, int from, int end) throws MalformedRequestException {
         envelope = 0;
         url = 0;

@@ -191,12 +191,12 @@ final class PointReader implements RowReader {
         temporality = 0;
         monotonic = false;
         // Clients write the temporality after the points, but the points need it.
-        for (int at = from; at < end && kind.isTemporal(); ) {
+        for (int at = from; at < end && kind.isTemporal();) {
             long part = nextPart(tag, at, end);
             at = Slice.end(part);
             readTemporality(Slice.at(part), at);
         }
-        for (int at = from; at < end; ) {
+        for (int at = from; at < end;) {
             long part = nextPart(tag, at, end);
             at = Slice.end(part);
             readPoints(Slice.at(part), at);

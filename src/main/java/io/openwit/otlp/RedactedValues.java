@@ -69,7 +69,8 @@ final class RedactedValues {
                 out.putTag(ValueTag.DOUBLE_VALUE);
                 out.putFixed64(content);
             }
-            default -> {}
+            default -> {
+            }
         }
         out.closeShort(start);
     }

@@ -42,8 +42,8 @@ final class RowState {
 
     final RequestTimes times = new RequestTimes();
 
-    /// The year 1 in nanoseconds since 1970, modulo 2^64. It is the zero value of a time in Go and .NET, and some clients
-    /// send it for a missing time.
+    /// The year 1 in nanoseconds since 1970, modulo 2^64. It is the zero value of a time in Go and .NET, and some
+    /// clients send it for a missing time.
     static final long YEAR_ONE = -6_795_364_578_871_345_152L;
 
     long arrivalNanos;
@@ -139,7 +139,8 @@ final class RowState {
         return taken;
     }
 
-    @Nullable RejectReason rejected() {
+    @Nullable
+    RejectReason rejected() {
         return reject;
     }
 
@@ -148,8 +149,8 @@ final class RowState {
         return reason == RejectReason.OLDER_THAN_RETENTION ? olderThanRetention : reason.text();
     }
 
-    /// Whether a time of a row is too far from the arrival. 0 means no time. A negative value is an unsigned time after the
-    /// year 2262.
+    /// Whether a time of a row is too far from the arrival. 0 means no time. A negative value is an unsigned time after
+    /// the year 2262.
     boolean isOutOfRange(long nanos) {
         return Long.compareUnsigned(nanos - earliest, span) > 0 && nanos != 0;
     }
@@ -305,7 +306,8 @@ final class RowState {
     ///
     /// @param owner as from [io.openwit.otlp.rules.Secrets#inside]
     /// @param maxBytes a longer result is incomplete
-    @Nullable Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
+    @Nullable
+    Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
         return owner == null || !mayHaveKeys(text)
                 ? null
                 : RedactedJson.of(

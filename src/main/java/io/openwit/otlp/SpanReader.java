@@ -183,7 +183,8 @@ final class SpanReader implements RowReader {
             kind[i] = bytes[at + 1];
             at += 2;
         }
-        if (end - at >= 18 && bytes[at] == SpanTag.START_TIME_UNIX_NANO && bytes[at + 9] == SpanTag.END_TIME_UNIX_NANO) {
+        if (end - at >= 18 && bytes[at] == SpanTag.START_TIME_UNIX_NANO
+                && bytes[at + 9] == SpanTag.END_TIME_UNIX_NANO) {
             start[i] = LittleEndian.getLong(bytes, at + 1);
             finish[i] = LittleEndian.getLong(bytes, at + 10);
             at += 18;

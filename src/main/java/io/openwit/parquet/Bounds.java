@@ -76,7 +76,8 @@ final class Bounds {
                 }
             }
             case DOUBLE -> addDoubles(numbers, count);
-            case FIXED, TEXT -> {}
+            case FIXED, TEXT -> {
+            }
         }
     }
 

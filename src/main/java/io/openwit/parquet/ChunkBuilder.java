@@ -29,8 +29,9 @@ import org.apache.parquet.format.Type;
 
 /// Writes the values of one column in a row group: its column chunk.
 ///
-/// Texts and ids begin with a dictionary, as long as it pays. Its page comes first in the file, so the ids wait in memory until
-/// all values are there, or the dictionary becomes too large. Everything else is written page by page. Not thread-safe.
+/// Texts and ids begin with a dictionary, as long as it pays. Its page comes first in the file, so the ids wait in
+/// memory until all values are there, or the dictionary becomes too large. Everything else is written page by page. Not
+/// thread-safe.
 ///
 /// A column never returns to its dictionary, because readers do not expect that. So the caller says in advance whether
 /// the values are so repetitive that they must stay in it.
@@ -47,8 +48,8 @@ final class ChunkBuilder {
     /// The dictionary is left when it has more texts. Each needs about 70 bytes of memory besides its characters.
     private static final int MAX_DICTIONARY_TEXTS = 1 << 18;
 
-    /// A dictionary that is kept beyond [#MAX_DICTIONARY_TEXTS] takes shorter texts without a look-up, which needs a third
-    /// of the memory.
+    /// A dictionary that is kept beyond [#MAX_DICTIONARY_TEXTS] takes shorter texts without a look-up, which needs a
+    /// third of the memory.
     private static final int SHORT_TEXT_BYTES = 64;
 
     private static final int MIN_VALUES_JUDGED = 4096;
@@ -372,8 +373,8 @@ final class ChunkBuilder {
             metadata.setEncodings(List.of(Encoding.RLE, Encoding.PLAIN, Encoding.RLE_DICTIONARY));
             metadata.addToEncoding_stats(new PageEncodingStats(PageType.DICTIONARY_PAGE, Encoding.PLAIN, 1));
         }
-        pages.forEach((encoding, count) ->
-                metadata.addToEncoding_stats(new PageEncodingStats(PageType.DATA_PAGE, encoding, count)));
+        pages.forEach((encoding, count) -> metadata
+                .addToEncoding_stats(new PageEncodingStats(PageType.DATA_PAGE, encoding, count)));
     }
 
     private void writeWaiting() throws IOException {

@@ -36,7 +36,8 @@ record Expansion(long bytes, long wideBytes, boolean isRepetitive) {
                 .map(KeyValue::getValue)
                 .filter(value -> value.matches("\\d{1,18} \\d{1,18} (true|false)"))
                 .map(value -> value.split(" ", -1))
-                .map(parts -> new Expansion(Long.parseLong(parts[0]), Long.parseLong(parts[1]), parts[2].equals("true")))
+                .map(parts -> new Expansion(Long.parseLong(parts[0]), Long.parseLong(parts[1]),
+                        parts[2].equals("true")))
                 .findFirst();
     }
 }

@@ -36,7 +36,7 @@ final class Hybrid {
     static void writeLevels(byte[] levels, int from, int to, int width, Bytes out) {
         Hybrid hybrid = new Hybrid(out);
         long mask = EACH_BYTE * ((1 << width) - 1);
-        for (int i = from; i < to; ) {
+        for (int i = from; i < to;) {
             long eight = LittleEndian.getLong(levels, i);
             int run = eight == levels[i] * EACH_BYTE ? run(levels, i, to) : 0;
             if (run >= MIN_RUN || run == to - i) {
@@ -72,7 +72,7 @@ final class Hybrid {
     /// @param width bytes of an id, 1 to 4
     static void writeIds(int[] ids, int from, int to, int width, Bytes out) {
         Hybrid hybrid = new Hybrid(out);
-        for (int i = from; i < to; ) {
+        for (int i = from; i < to;) {
             if (beginsRun(ids, i, to)) {
                 // Compares each id with the one before it.
                 int equal = Arrays.mismatch(ids, i, to - 1, ids, i + 1, to);

@@ -39,7 +39,7 @@ final class HybridReader {
     /// Reads numbers of at most 8 bits.
     void readLevels(byte[] into, int from, int count) throws IOException {
         long mask = EACH_BYTE * ((1 << width) - 1);
-        for (int done = 0; done < count; ) {
+        for (int done = 0; done < count;) {
             nextRun();
             int run = Math.min(left, count - done);
             int to = from + done;
@@ -67,7 +67,7 @@ final class HybridReader {
     void readIds(int[] into, int from, int count, int texts) throws IOException {
         int wrong = 0;
         long mask = (1L << width) - 1;
-        for (int done = 0; done < count; ) {
+        for (int done = 0; done < count;) {
             nextRun();
             int run = Math.min(left, count - done);
             int to = from + done;
@@ -93,7 +93,7 @@ final class HybridReader {
     /// Begins a run. The caller reads it to its end, or reads nothing after it.
     private void nextRun() throws IOException {
         long header = 0;
-        for (int shift = 0; ; shift += 7) {
+        for (int shift = 0;; shift += 7) {
             if (at >= end || shift > 28) {
                 throw new IOException("the runs of levels or ids end too early");
             }

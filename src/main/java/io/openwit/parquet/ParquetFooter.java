@@ -96,11 +96,11 @@ public final class ParquetFooter {
         return metadata;
     }
 
-    /// Whether [ParquetMerge] can merge the file: it comes from [ParquetWriter], and has the columns of this signal. The
-    /// first release wrote files through DuckDB.
+    /// Whether [ParquetMerge] can merge the file: it comes from [ParquetWriter], and has the columns of this signal.
+    /// The first release wrote files through DuckDB.
     public boolean isMergeable(Signal signal) {
         return (ParquetWriter.CREATED_BY.equals(content.getCreated_by())
-                        || CREATED_WITHOUT_CHECKSUMS.equals(content.getCreated_by()))
+                || CREATED_WITHOUT_CHECKSUMS.equals(content.getCreated_by()))
                 && ParquetSchema.of(signal).describes(content.getSchema());
     }
 

@@ -32,7 +32,8 @@ public final class ParquetMerge implements AutoCloseable {
     /// A row group with at least this many bytes in one column is copied.
     private static final long LARGE_COLUMN_BYTES = 8L << 20;
 
-    /// A row group with at least this many values in a column is copied. Equal values take memory, but hardly any bytes.
+    /// A row group with at least this many values in a column is copied. Equal values take memory, but hardly any
+    /// bytes.
     private static final long LARGE_VALUES = 1L << 20;
 
     /// Row groups are encoded into one up to this many values in a column.
@@ -88,7 +89,8 @@ public final class ParquetMerge implements AutoCloseable {
         }
 
         boolean isSmall() {
-            return rows < LARGE_ROWS && bytes < LARGE_BYTES && columnBytes < LARGE_COLUMN_BYTES && values < LARGE_VALUES;
+            return rows < LARGE_ROWS && bytes < LARGE_BYTES && columnBytes < LARGE_COLUMN_BYTES
+                    && values < LARGE_VALUES;
         }
 
         boolean fitsIntoOneGroup() {

@@ -67,7 +67,8 @@ final class ParquetSchema {
                 .toList();
     }
 
-    /// Whether a file has these columns. The field id of `batch_id` may differ, as it does in files of an earlier release.
+    /// Whether a file has these columns. The field id of `batch_id` may differ, as it does in files of an earlier
+    /// release.
     boolean describes(List<SchemaElement> ofFile) {
         int last = elements.size() - 1;
         return ofFile.size() == elements.size()

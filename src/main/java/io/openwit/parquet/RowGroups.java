@@ -24,12 +24,12 @@ public final class RowGroups {
     /// Limits the dictionaries of a row group with repetitive rows, whose columns never leave their dictionaries.
     static final long MAX_KEPT_BYTES = 8L << 20;
 
-    /// Limits the expanded size of the wide rows in a row group. DuckDB copies the texts of lists and maps for 2,048 rows
-    /// at once, unless the row group ends before.
+    /// Limits the expanded size of the wide rows in a row group. DuckDB copies the texts of lists and maps for 2,048
+    /// rows at once, unless the row group ends before.
     static final long MAX_WIDE_BYTES = 32L << 20;
 
-    /// The limit for wide rows costs row groups, each with its metadata and its own copy of a large text. So it is in force
-    /// only for this many groups of a file, or until the copies have [#ROUND_COPIED_BYTES]. A second round has
+    /// The limit for wide rows costs row groups, each with its metadata and its own copy of a large text. So it is in
+    /// force only for this many groups of a file, or until the copies have [#ROUND_COPIED_BYTES]. A second round has
     /// [#SECOND_ROUND] times the limit, and after that there is none.
     private static final int ROUND_GROUPS = 128;
 

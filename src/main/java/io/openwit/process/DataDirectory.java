@@ -55,7 +55,8 @@ public final class DataDirectory implements AutoCloseable {
 
     private static boolean taken(FileChannel file) throws IOException {
         try {
-            @Nullable FileLock held = file.tryLock();
+            @Nullable
+            FileLock held = file.tryLock();
             return held != null;
         } catch (OverlappingFileLockException e) {
             return false;

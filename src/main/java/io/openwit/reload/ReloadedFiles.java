@@ -19,8 +19,8 @@ import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The content of one or more files, which are read again when one of them changes. If the new files have a mistake, the
-/// old content stays in force, and an alarm is raised. Each reload and each refused one is an audit event.
+/// The content of one or more files, which are read again when one of them changes. If the new files have a mistake,
+/// the old content stays in force, and an alarm is raised. Each reload and each refused one is an audit event.
 ///
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
 ///

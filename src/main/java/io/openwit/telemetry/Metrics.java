@@ -33,7 +33,8 @@ public final class Metrics {
     private static final Label SIGNAL = new Label("signal", "`logs`, `traces` or `metrics`");
     private static final Label SOURCE =
             new Label("source", "`grpc`, `http`, `bulk` (Arrow from exporters) or `kafka`");
-    private static final Label ENDPOINT = new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
+    private static final Label ENDPOINT =
+            new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
     private static final Label FOLLOWER =
             new Label("follower", "`archive`, `metastore`, `handoff`, or `handoff.NAME` for one of several endpoints");
     private static final Label WINDOW = new Label("window", "`rows` or `requests`");
@@ -79,7 +80,8 @@ public final class Metrics {
             "Rows rejected for their content",
             TENANT,
             SIGNAL,
-            new Label("reason", "a reason for rejected rows; `ingest_node`, `malformed`, `too_large`, `unauthenticated` or"
+            new Label("reason",
+                    "a reason for rejected rows; `ingest_node`, `malformed`, `too_large`, `unauthenticated` or"
                             + " `forbidden` if the ingest node has rejected them"));
     public final Counter rowsMended = counter(
             "openwit_rows_mended_total", "rows",
@@ -91,7 +93,8 @@ public final class Metrics {
             "openwit_requests_refused_total", "requests",
             "Requests refused as a whole",
             SOURCE,
-            new Label("reason", "`malformed`, `unauthenticated`, `forbidden`, `too_large`, `overload`, `quota`, `stopping`,"
+            new Label("reason",
+                    "`malformed`, `unauthenticated`, `forbidden`, `too_large`, `overload`, `quota`, `stopping`,"
                             + " `failure` or `internal`; over HTTP also `not_found`, `method`, `origin`,"
                             + " `unsupported`, `timeout` or `dry_run`"));
     public final Counter quotaRefused = counter(
@@ -141,7 +144,8 @@ public final class Metrics {
             "openwit_handoff_batches_total", "batches",
             "Events in the delivery of batches to storage",
             ENDPOINT,
-            new Label("result", "`answered`, `resent`, `refused`, `failed` (became a dead letter), `lost` (damaged in the WAL) or"
+            new Label("result",
+                    "`answered`, `resent`, `refused`, `failed` (became a dead letter), `lost` (damaged in the WAL) or"
                             + " `unknown_answer`"));
     public final Counter deadLetters = counter(
             "openwit_dead_letters_total", "letters",
@@ -153,8 +157,8 @@ public final class Metrics {
             "Requests whose rejected rows were dropped because the dead letters were full",
             SOURCE);
     public final Histogram walWriteMillis = histogram(
-                    "wal_write_latency_ms", "milliseconds",
-                    "Milliseconds from the arrival of a batch at the WAL until it is durable")
+            "wal_write_latency_ms", "milliseconds",
+            "Milliseconds from the arrival of a batch at the WAL until it is durable")
             .classicUpperBounds(0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10000)
             .register(registry);
     public final Histogram walForceSeconds = seconds(
@@ -249,7 +253,8 @@ public final class Metrics {
     public final Counter auditEvents = counter(
             "openwit_audit_events_total", "events",
             "Events of the audit file",
-            new Label("event", "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded` or `file_refused`"));
+            new Label("event",
+                    "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded` or `file_refused`"));
     public final Counter auditDropped = counter(
             "openwit_audit_dropped_total", "events",
             "Events without a line of their own in the audit file, because of a flood");
@@ -275,7 +280,8 @@ public final class Metrics {
             "openwit_storage_batches_total", "batches",
             "Batches answered by storage, by result",
             SIGNAL,
-            new Label("result", "`stored`, `again` (had it already), `other-node` (had it from another node), `stale-sender`,"
+            new Label("result",
+                    "`stored`, `again` (had it already), `other-node` (had it from another node), `stale-sender`,"
                             + " `dropped` (older than the retention), `unavailable` or `refused`"));
     public final Counter storageRows = counter(
             "openwit_storage_rows_total", "rows",

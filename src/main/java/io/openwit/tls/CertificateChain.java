@@ -115,7 +115,8 @@ record CertificateChain(List<X509Certificate> certificates) {
     /// Source: JDK 25, `EndEntityChecker.checkTLSClient`.
     Optional<String> unfitForClients() {
         X509Certificate own = certificates.getFirst();
-        String advice = ", so a server that asks for a client certificate refuses it; put one for clients into the file";
+        String advice =
+                ", so a server that asks for a client certificate refuses it; put one for clients into the file";
         boolean[] usage = own.getKeyUsage();
         if (usage != null && !usage[DIGITAL_SIGNATURE]) {
             return Optional.of("the certificate's key usage lacks digitalSignature" + advice);

@@ -41,7 +41,7 @@ record Identity(CertificateChain chain, PrivateKey key) {
         }
         PrivateKey present = ownKey.orElseThrow();
         X509Certificate own = CertificateChain.best(
-                        found.stream().filter(certificate -> belongs(present, certificate.getPublicKey())))
+                found.stream().filter(certificate -> belongs(present, certificate.getPublicKey())))
                 .orElseThrow(() -> new MistakenFileException(keyFile.orElseThrow().file()
                         + ": the key does not belong to the certificate in " + certificateFile.orElseThrow().file()));
         return new Identity(CertificateChain.of(own, found), present);

@@ -256,7 +256,7 @@ final class GroupReader implements Closeable {
     /// Bytes from `offset` to the last byte of the file that is not zero; 0 if there is none.
     long usedBytesFrom(long offset) throws IOException {
         long used = offset;
-        for (long at = offset; at < size; ) {
+        for (long at = offset; at < size;) {
             int part = (int) Math.min(size - at, CHUNK_WITH_ROWS);
             ByteBuffer in = bytes(at, part, size);
             if (in == null) {

@@ -135,7 +135,8 @@ final class Keeper implements Stepper {
         if (missing == null) {
             telemetry.alarms().clear(Alarm.WAL_SEGMENT_MISSING);
         } else {
-            telemetry.alarms().raise(Alarm.WAL_SEGMENT_MISSING, missing.path() + " is gone, and this node did not remove it");
+            telemetry.alarms().raise(Alarm.WAL_SEGMENT_MISSING,
+                    missing.path() + " is gone, and this node did not remove it");
         }
     }
 

@@ -144,8 +144,8 @@ public final class LostSectors extends DelegatingDisk {
     private synchronized void read(Path path, long offset, int length) {
         Failing failing = files.get(path);
         if (failing != null) {
-            failing.since.keySet().removeIf(sector ->
-                    (sector + 1L) * SECTOR_BYTES > offset && (long) sector * SECTOR_BYTES < offset + length);
+            failing.since.keySet().removeIf(
+                    sector -> (sector + 1L) * SECTOR_BYTES > offset && (long) sector * SECTOR_BYTES < offset + length);
             if (failing.since.isEmpty() && failing.lost.isEmpty()) {
                 files.remove(path);
                 anyFails = !files.isEmpty();

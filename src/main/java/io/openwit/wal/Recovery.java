@@ -124,8 +124,8 @@ final class Recovery {
             lastEpoch = Math.max(lastEpoch, header.epoch());
             (heads ? withHeads : withRows).put(number, header);
         }
-        withHeads.forEach((number, header) ->
-                segments.put(number, new Segment(directory, header, header.summary().end(), true, false, true)));
+        withHeads.forEach((number, header) -> segments.put(number,
+                new Segment(directory, header, header.summary().end(), true, false, true)));
         withRows.forEach((number, header) -> {
             SegmentHeader heads = withHeads.get(number);
             long knownEnd = heads == null ? 0 : heads.summary().end();

@@ -197,7 +197,7 @@ final class SegmentVerifier {
     private boolean payloadIsWhole(long at, GroupHeader group) throws IOException {
         Checksum payload = new Checksum().begin(header.nonce());
         long payloadEnd = at + GroupHeader.BYTES + group.length();
-        for (long from = at + GroupHeader.BYTES; from < payloadEnd; ) {
+        for (long from = at + GroupHeader.BYTES; from < payloadEnd;) {
             int part = (int) Math.min(CHUNK_BYTES, payloadEnd - from);
             ByteBuffer in = bytes(from, part);
             if (in == null) {
@@ -234,7 +234,8 @@ final class SegmentVerifier {
             if (head == null) {
                 int left = group.count() - i;
                 damages.add(damage(
-                        at, at, framesEnd, left, "no whole frame, so this and the rest of the group are lost: " + left));
+                        at, at, framesEnd, left,
+                        "no whole frame, so this and the rest of the group are lost: " + left));
                 return false;
             }
             boolean wanted = head.rowBytes() > 0 && !header.heads() && visitor.wantsRows(group, head);

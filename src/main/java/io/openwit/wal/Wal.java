@@ -120,7 +120,8 @@ public final class Wal implements AutoCloseable {
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end(), followers.farthest(found.end())));
         SegmentWriter.Start start =
-                new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(), found.lastCrc());
+                new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(),
+                        found.lastCrc());
         SegmentWriter writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
         writer.begin(clock.next(), found.doubtful());
         Keeper keeper = new Keeper(segments, spares, room, followers, clock, clocks, telemetry, keeperWakeup);
@@ -128,7 +129,8 @@ public final class Wal implements AutoCloseable {
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
                 new Object[] {
-                    config.directory(), epoch, segments.oldestFirst().size(), segments.oldest(false), segments.durable(),
+                    config.directory(), epoch, segments.oldestFirst().size(), segments.oldest(false),
+                    segments.durable(),
                     found.doubtful().size()
                 });
         return new Wal(lock, start, segments, room, clock, writer, followers, keeper);

@@ -105,7 +105,8 @@ final class WalFiles {
     }
 
     /// The first block of the file, or null if it is damaged or the file was recycled after it was listed.
-    @Nullable SegmentHeader headerOf(String name) throws IOException {
+    @Nullable
+    SegmentHeader headerOf(String name) throws IOException {
         try (DiskFile file = open(name)) {
             return SegmentHeader.read(file, name);
         } catch (NoSuchFileException _) {

@@ -349,7 +349,8 @@ class AdminServerTest {
     private record Shelf(Map<String, TenantId> letters, List<String> sent) implements AdminApi.Letters {
         @Override
         public List<Map<String, Object>> newest(Viewer viewer, int limit) {
-            return letters.keySet().stream().filter(id -> has(id, viewer)).limit(limit).map(id -> Map.<String, Object>of("id", id)).toList();
+            return letters.keySet().stream().filter(id -> has(id, viewer)).limit(limit)
+                    .map(id -> Map.<String, Object>of("id", id)).toList();
         }
 
         @Override
@@ -367,7 +368,8 @@ class AdminServerTest {
             if (letters.containsKey("away")) {
                 throw new IOException("its endpoint is away");
             }
-            List<String> chosen = letters.keySet().stream().filter(id -> has(id, viewer) && (ids.isEmpty() || ids.contains(id))).toList();
+            List<String> chosen = letters.keySet().stream()
+                    .filter(id -> has(id, viewer) && (ids.isEmpty() || ids.contains(id))).toList();
             sent.addAll(chosen);
             return new AdminApi.Redriven(chosen.size(), 0, List.of());
         }
@@ -388,7 +390,10 @@ class AdminServerTest {
         server.close();
         List<String> sent = new ArrayList<>();
         letters.add(new Shelf(Map.of("away", new TenantId("other")), sent));
-        letters.add(new Shelf(new TreeMap<>(Map.of("r-1", new TenantId("acme"), "r-2", new TenantId("acme"), "r-3", new TenantId("other"))), sent));
+        letters.add(new Shelf(
+                new TreeMap<>(
+                        Map.of("r-1", new TenantId("acme"), "r-2", new TenantId("acme"), "r-3", new TenantId("other"))),
+                sent));
         server = server(Optional.empty());
 
         assertThat(get("/api/deadletters").statusCode()).isEqualTo(401);
@@ -401,7 +406,8 @@ class AdminServerTest {
         assertThat(redrive("r-1 r-3", "acme").body()).contains("no dead letter r-3");
         assertThat(sent).as("none where one is not there").isEmpty();
         assertThat(redrive("r-1", "acme").body()).contains("\"stored\" : 1");
-        assertThat(redrive("", "root").body()).as("the others are sent").contains("\"stored\" : 3", "\"refused\" : 1", "its endpoint is away");
+        assertThat(redrive("", "root").body()).as("the others are sent").contains("\"stored\" : 3", "\"refused\" : 1",
+                "its endpoint is away");
         assertThat(sent).containsExactly("r-1", "r-1", "r-2", "r-3");
     }
 
@@ -436,7 +442,8 @@ class AdminServerTest {
                 new BatchPage(null, Map.of("topic", "of-many")))));
 
         assertThat(get("/api/sources/kafka").statusCode()).isEqualTo(401);
-        assertThat(get("/api/sources/kafka", "root").body()).contains("librdkafka 2.0.2", "of-acme", "of-other", "of-many");
+        assertThat(get("/api/sources/kafka", "root").body()).contains("librdkafka 2.0.2", "of-acme", "of-other",
+                "of-many");
         assertThat(get("/api/sources/kafka", "acme").body())
                 .contains("librdkafka 2.0.2", "of-acme")
                 .doesNotContain("of-other", "of-many");

@@ -50,7 +50,8 @@ class ArchiveCompactionTest {
     private static final LocalDate DAY = LocalDate.parse("2026-11-24");
     private static final long A_FILE_A_BATCH = Schemas.schemaMessage(Signal.LOGS).length + 1;
     private static final Set<String> CHANGES = Set.of(
-            "create", "open", "rename", "delete", "syncDirectory", "createDirectories", "createUnsyncedDirectories", "write",
+            "create", "open", "rename", "delete", "syncDirectory", "createDirectories", "createUnsyncedDirectories",
+            "write",
             "force", "truncate");
 
     @TempDir
@@ -98,7 +99,8 @@ class ArchiveCompactionTest {
         assertThat(merged).allSatisfy(path -> assertThat(path.toString()).contains(".merged-"));
         assertThat(read(merged.get(0))).containsExactlyElementsOf(acme);
         assertThat(read(merged.get(1))).containsExactlyElementsOf(beta);
-        assertThat(batches(dir).subList(0, 13)).usingRecursiveFieldByFieldElementComparatorIgnoringFields("file", "offset")
+        assertThat(batches(dir).subList(0, 13))
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("file", "offset")
                 .containsExactlyElementsOf(before);
         assertWhole(dir);
         assertThat(telemetry.metrics().archiveBytesCompacted.get())
@@ -135,16 +137,18 @@ class ArchiveCompactionTest {
         List<BatchId> ids = batches(dir).stream().map(Archived::id).toList();
         endDay();
         int crashes = 0;
-        for (int change = 1; ; change++) {
+        for (int change = 1;; change++) {
             Path copy = data.resolve("copy-" + change).resolve("archive");
             copy(dir, copy);
             DyingDisk dying = new DyingDisk(change);
             Throwable died = catchThrowable(() -> compact(copy, dying.disk()));
 
-            assertThat(batches(copy)).extracting(Archived::id).as("change %d", change).containsExactlyInAnyOrderElementsOf(ids);
+            assertThat(batches(copy)).extracting(Archived::id).as("change %d", change)
+                    .containsExactlyInAnyOrderElementsOf(ids);
             verify(copy, change);
             compact(copy, new FileDisk());
-            assertThat(batches(copy)).extracting(Archived::id).as("change %d", change).containsExactlyInAnyOrderElementsOf(ids);
+            assertThat(batches(copy)).extracting(Archived::id).as("change %d", change)
+                    .containsExactlyInAnyOrderElementsOf(ids);
             assertThat(streams(copy)).as("change %d", change).hasSize(2);
             assertThat(texts(copy)).as("change %d", change).containsExactlyInAnyOrderElementsOf(sent);
             assertWhole(copy);
@@ -239,8 +243,9 @@ class ArchiveCompactionTest {
         drain();
 
         damages.clear();
-        assertThat(batches(dir)).usingRecursiveFieldByFieldElementComparatorIgnoringFields("file").containsAll(before).hasSize(
-                before.size() + 1);
+        assertThat(batches(dir)).usingRecursiveFieldByFieldElementComparatorIgnoringFields("file").containsAll(before)
+                .hasSize(
+                        before.size() + 1);
         assertThat(texts(dir)).containsExactlyInAnyOrderElementsOf(sent);
         assertWhole(dir);
         assertThat(telemetry.alarms().standing().getOrDefault("archive-damaged", "")).contains("rebuilt");

@@ -66,7 +66,8 @@ class ArchiveFilesTest {
     void open() throws Exception {
         log = new FollowedLog(data, clocks);
         archive = new Archive(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30), log.follower("archive", true), new FileDisk(), clocks,
+                ArchiveConfig.at(data.resolve("archive"), 1 << 30), log.follower("archive", true), new FileDisk(),
+                clocks,
                 new Random(1), telemetry);
     }
 
@@ -94,7 +95,8 @@ class ArchiveFilesTest {
         assertThat(logs.rows()).isEqualTo(3);
         assertThat(logs.length()).isEqualTo(Files.size(logs.path()));
         assertThat(logs.ended()).isTrue();
-        assertThat(logs.batches()).extracting(CatalogueEntry.Archived::id).containsExactlyElementsOf(log.ids().subList(0, 2));
+        assertThat(logs.batches()).extracting(CatalogueEntry.Archived::id)
+                .containsExactlyElementsOf(log.ids().subList(0, 2));
         assertThat(logs.batches().getFirst().arrivalNanos()).isGreaterThanOrEqualTo(FIRST_DAY);
         assertThat(list(part("2026-11-25", ACME, Signal.LOGS))).extracting(ArchivedFile::rows).containsExactly(1L);
         assertThat(list(part("2026-11-24", BETA, Signal.METRICS))).hasSize(1);
@@ -119,7 +121,8 @@ class ArchiveFilesTest {
 
         Files.delete(data.resolve("archive/day=2026-11-24/batches.catalogue"));
         assertThat(verify()).extracting(ArchivedFile::path).isEqualTo(atOnce.stream().map(ArchivedFile::path).toList());
-        assertThat(damages).extracting(ArchiveDamage::what).singleElement().asString().startsWith("the catalogue is missing");
+        assertThat(damages).extracting(ArchiveDamage::what).singleElement().asString()
+                .startsWith("the catalogue is missing");
     }
 
     @Test

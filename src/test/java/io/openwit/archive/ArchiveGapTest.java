@@ -367,7 +367,7 @@ class ArchiveGapTest {
         assertThat(archived).doesNotHaveDuplicates().isSorted().isSubsetOf(appended);
         List<ArchiveGap> gaps = ArchiveGap.list(disk, dir);
         assertThat(appended).allSatisfy(position -> assertThat(gaps.stream()
-                        .anyMatch(gap -> position >= gap.first() && position < gap.end()))
+                .anyMatch(gap -> position >= gap.first() && position < gap.end()))
                 .as("batch at " + position + " lies in a gap")
                 .isEqualTo(!archived.contains(position)));
     }

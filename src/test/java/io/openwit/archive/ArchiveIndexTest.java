@@ -77,7 +77,8 @@ class ArchiveIndexTest {
         archive = archive(config().withFiles(A_FILE_A_BATCH, 8, 8));
         change("drop schema public cascade; create schema public");
         database = new MetadataDatabase(postgres.connectionString(), 2);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks, telemetry);
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+                telemetry);
     }
 
     @AfterEach
@@ -94,7 +95,8 @@ class ArchiveIndexTest {
         log.append(TestBatches.logs(new TenantId("beta"), "c"));
         bringUpToDate();
 
-        assertThat(rows("select tenant, signal, ended, batches, rows, day from openwit_archive_files order by first_position"))
+        assertThat(rows(
+                "select tenant, signal, ended, batches, rows, day from openwit_archive_files order by first_position"))
                 .containsExactly(
                         "acme logs t 1 2 2026-11-24", "acme metrics t 1 1 2026-11-24", "beta logs t 1 1 2026-11-24");
         assertAgrees();
@@ -143,7 +145,8 @@ class ArchiveIndexTest {
             clocks.advanceMillis(DAY_MILLIS);
         }
 
-        assertThat(rows("select day from openwit_archive_files order by day")).containsExactly("2026-11-26", "2026-11-27");
+        assertThat(rows("select day from openwit_archive_files order by day")).containsExactly("2026-11-26",
+                "2026-11-27");
         assertAgrees();
     }
 
@@ -164,7 +167,8 @@ class ArchiveIndexTest {
         change("revoke create on schema public from public; create role stranger login password 'secret'");
         database.close();
         database = new MetadataDatabase("postgresql://stranger:secret@127.0.0.1:" + postgres.port() + "/postgres", 2);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks, telemetry);
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+                telemetry);
         fill(3);
         assertThat(telemetry.alarms().standing()).containsKey("archive-index-behind");
 
@@ -201,7 +205,8 @@ class ArchiveIndexTest {
         byte[] damaged = whole.clone();
         damaged[damaged.length / 2] ^= 1;
         Files.write(catalogue, damaged);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks, telemetry);
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+                telemetry);
         List<String> before = rows("select file, rows from openwit_archive_files order by file");
 
         lookAgain();
@@ -284,8 +289,8 @@ class ArchiveIndexTest {
             throw new AssertionError(damage);
         });
         assertThat(rows("""
-                        select file, day, tenant, signal, ended, batches, rows, bytes, min_time, max_time, first_batch,
-                        last_batch, first_position, last_position from openwit_archive_files"""))
+                select file, day, tenant, signal, ended, batches, rows, bytes, min_time, max_time, first_batch,
+                last_batch, first_position, last_position from openwit_archive_files"""))
                 .isNotEmpty()
                 .containsExactlyInAnyOrderElementsOf(expected);
     }

@@ -21,7 +21,8 @@ class LinuxProcessTest {
         int all = Thread.getAllStackTraces().size();
 
         assertThat(LinuxProcess.otherThreads()).hasSizeGreaterThanOrEqualTo(all - 1);
-        assertThat(LinuxProcess.otherThreads().values()).extracting(LinuxThread::name).anyMatch(name -> name.startsWith("VM "));
+        assertThat(LinuxProcess.otherThreads().values()).extracting(LinuxThread::name)
+                .anyMatch(name -> name.startsWith("VM "));
         assertThat(LinuxProcess.residentBytes()).isGreaterThan(10 << 20);
     }
 }

@@ -44,7 +44,8 @@ class SustainedTableTest {
 
     private static String table(double rate, Readings readings, String trouble) {
         LoadCounts counts = new LoadCounts(
-                1, 1, 0, 0, trouble.isEmpty() ? 0 : 7, 0, 0, 1_000, 1_000, 0, 0, 0, 0, 1_000 * BYTES_PER_ROW, 1_000 * BYTES_PER_ROW);
+                1, 1, 0, 0, trouble.isEmpty() ? 0 : 7, 0, 0, 1_000, 1_000, 0, 0, 0, 0, 1_000 * BYTES_PER_ROW,
+                1_000 * BYTES_PER_ROW);
         LoadReport load = new LoadReport(
                 "run", "http://h:1", Protocol.HTTP, false, Instant.EPOCH, Duration.ofSeconds(30), Duration.ZERO,
                 new Latency(1_000_000, 2_000_000, 3_000_000, 4_000_000),

@@ -382,7 +382,8 @@ class BulkTest {
         assertThat(answer.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         await().until(() -> !client.connected());
         assertThat(telemetry.audit().take()).hasSize(2).allSatisfy(line -> assertThat(line)
-                .contains("access_refused", "\"door\":\"bulk\"", "the token of this stream has expired or was removed"));
+                .contains("access_refused", "\"door\":\"bulk\"",
+                        "the token of this stream has expired or was removed"));
 
         file.set("new");
 
@@ -424,7 +425,8 @@ class BulkTest {
 
         raw.send(message);
 
-        String why = "gateway and ingest node are of different releases: batch header has version 9, but only version 1 is supported";
+        String why =
+                "gateway and ingest node are of different releases: batch header has version 9, but only version 1 is supported";
         assertThat(raw.next()).isEqualTo(new Answer(new Unavailable(why)));
         assertThat(telemetry.alarms().standing().get("gateway-of-another-release"))
                 .contains("gateway /127.0.0.1:", why, "upgrade the older of them");

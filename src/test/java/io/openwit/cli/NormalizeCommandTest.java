@@ -84,7 +84,8 @@ class NormalizeCommandTest {
                 {"message":"2","code":"y","plan":"free"}
                 {"message":"3","code":1,"plan":2.5}
                 {"message":"4","code":1,"plan":"gold"}
-                """, "--set", "validation.schemas=[{tenant: \"*\", signal: logs, attributes: {code: int, plan: {type: bool}}}]"))
+                """, "--set",
+                "validation.schemas=[{tenant: \"*\", signal: logs, attributes: {code: int, plan: {type: bool}}}]"))
                 .isZero();
         assertThat(err.toString()).contains("rejected: 4 rows: ", "attribute code: expected int, found string",
                 "attribute plan: expected bool, found string", "attribute plan: expected bool, found double");

@@ -266,10 +266,10 @@ class WalDumpTest {
 
         assertThat(all).hasSize(5);
         assertThat(bodies(dump(directory, 0, Long.MAX_VALUE, new WalDump.Selection(
-                        Optional.of(new TenantId("globex")), Optional.empty(), Optional.empty(), 9, false))))
+                Optional.of(new TenantId("globex")), Optional.empty(), Optional.empty(), 9, false))))
                 .containsExactly("d");
         assertThat(dump(directory, 0, Long.MAX_VALUE, new WalDump.Selection(
-                        Optional.empty(), Optional.of(Signal.TRACES), Optional.empty(), 9, false)))
+                Optional.empty(), Optional.of(Signal.TRACES), Optional.empty(), 9, false)))
                 .containsExactly(all.get(1));
         assertThat(bodies(dump(directory, 0, Long.MAX_VALUE, selection(Optional.of(id), 9, false))))
                 .containsExactly("b", "c");
@@ -295,7 +295,7 @@ class WalDumpTest {
         for (int from = 0; from < 12; from++) {
             for (int to = from; to < 12; to++) {
                 assertThat(dump(directory, all.get(from).get("position").asLong(),
-                                all.get(to).get("position").asLong(), ALL))
+                        all.get(to).get("position").asLong(), ALL))
                         .isEqualTo(all.subList(from, to));
             }
         }

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EpochFloorTest {
-    private static final String SHARED_POSTGRES = "metastore.postgres.connection_string=postgresql://openwit@db/openwit";
+    private static final String SHARED_POSTGRES =
+            "metastore.postgres.connection_string=postgresql://openwit@db/openwit";
     private static final String CLUSTER = "networking.gossip.listen_addr=127.0.0.1:0";
     private static final String OTHER_STORAGE = "handoff.flight.endpoint=grpc://storage:9401";
     private static final OptionalLong NO_ANSWER = OptionalLong.empty();
@@ -67,12 +68,13 @@ class EpochFloorTest {
 
     @Test
     void clockStandsInForAnArchiveThatCannotBeRead() throws Exception {
-        disk = (Disk) Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (_, method, _) -> {
-            if (method.getName().equals("exists")) {
-                return true;
-            }
-            throw new IOException("Input/output error");
-        });
+        disk = (Disk) Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class},
+                (_, method, _) -> {
+                    if (method.getName().equals("exists")) {
+                        return true;
+                    }
+                    throw new IOException("Input/output error");
+                });
 
         assertThat(of().floor(true, known(2), List::of)).isEqualTo(ofClock);
     }

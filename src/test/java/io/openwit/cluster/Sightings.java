@@ -41,7 +41,8 @@ final class Sightings {
 
     private static Sighting alive(
             String node, long epoch, MemberRole role, Map<String, String> doors, MemberState state, RoutingPlan plan) {
-        Member member = new Member(new NodeId(node), epoch, Set.of(role), doors, state, Member.IDLE, 0, plan, 1, "test");
+        Member member =
+                new Member(new NodeId(node), epoch, Set.of(role), doors, state, Member.IDLE, 0, plan, 1, "test");
         return new Sighting(member, true, 0);
     }
 }

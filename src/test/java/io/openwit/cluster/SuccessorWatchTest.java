@@ -77,19 +77,22 @@ class SuccessorWatchTest {
         Path directory = Path.of("/data");
         assertThatThrownBy(() -> SecondNode.check(view(7, true), N1, directory))
                 .isInstanceOf(CommandException.class)
-                .hasMessage("node.id: another process runs as node n1: it answers at admin=a:9600 gossip=a:7946, and this one"
-                        + " has the directory /data; give this node an id of its own, or stop the other process first");
+                .hasMessage(
+                        "node.id: another process runs as node n1: it answers at admin=a:9600 gossip=a:7946, and this one"
+                                + " has the directory /data; give this node an id of its own, or stop the other process first");
 
         SecondNode.check(view(7, false), N1, directory);
         SecondNode.check(view(0, true), N1, directory);
         SecondNode.check(view(7, true), new NodeId("n2"), directory);
         assertThat(SecondNode.later(view(7, true), N1, 7)).isEmpty();
-        assertThat(SecondNode.later(view(8, true), N1, 7)).hasValueSatisfying(why -> assertThat(why).contains("a:9600"));
+        assertThat(SecondNode.later(view(8, true), N1, 7))
+                .hasValueSatisfying(why -> assertThat(why).contains("a:9600"));
     }
 
     private static ClusterView view(long epoch, boolean alive) {
         Member member = new Member(
-                N1, epoch, Set.of(MemberRole.INGEST), Map.of("gossip", "a:7946", "admin", "a:9600"), MemberState.READY, 100,
+                N1, epoch, Set.of(MemberRole.INGEST), Map.of("gossip", "a:7946", "admin", "a:9600"), MemberState.READY,
+                100,
                 0, RoutingPlan.NONE, 1, "test");
         return new ClusterView(List.of(new Sighting(member, alive, 0)));
     }

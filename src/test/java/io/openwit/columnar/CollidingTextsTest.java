@@ -36,7 +36,7 @@ class CollidingTextsTest {
     private static byte[] texts() {
         SplittableRandom random = new SplittableRandom(5);
         byte[] texts = new byte[LENGTH * TEXTS + Bytes.SLACK];
-        for (int i = 0; i < TEXTS; ) {
+        for (int i = 0; i < TEXTS;) {
             long second = random.nextLong() & ~BAD;
             long hash = (LENGTH ^ second) * C1;
             long third = (hash ^ hash >>> 32 ^ -C2) * inverse(C2);

@@ -66,10 +66,10 @@ class ColumnsTest {
         List<Map<String, Object>> lz4 = OpenedRows.of(Signal.LOGS, columns.seal(new Sealer()).rows());
         assertThat(lz4).hasSize(5000);
         assertThat(OpenedRows.of(
-                        Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.ZSTD)).rows()))
+                Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.ZSTD)).rows()))
                 .isEqualTo(lz4);
         assertThat(OpenedRows.of(
-                        Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.NONE)).rows()))
+                Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.NONE)).rows()))
                 .isEqualTo(lz4);
     }
 
@@ -100,7 +100,7 @@ class ColumnsTest {
         Batch batch = columns.seal(new Sealer());
 
         assertThat(IntStream.range(0, 1000)
-                        .mapToObj(row -> batch.header().fingerprintHigh(row) + "," + batch.header().fingerprintLow(row)))
+                .mapToObj(row -> batch.header().fingerprintHigh(row) + "," + batch.header().fingerprintLow(row)))
                 .doesNotHaveDuplicates();
         assertThat(batch.header().fingerprintHigh(0)).isZero();
         assertThat(batch.header().fingerprintHigh(1)).isEqualTo(1);

@@ -35,7 +35,8 @@ public final class RandomRows {
         RandomRows source = new RandomRows(seed);
         for (int row = 0; row < rows; row++) {
             source.fill(columns);
-            OneRow.end(columns, source.random.nextLong(), source.random.nextLong(), true, 1 + source.random.nextInt(), 10, 0);
+            OneRow.end(columns, source.random.nextLong(), source.random.nextLong(), true, 1 + source.random.nextInt(),
+                    10, 0);
         }
     }
 
@@ -75,7 +76,8 @@ public final class RandomRows {
                 texts.append(text, 0, text.length - Bytes.SLACK);
             }
             case MapColumn map -> {
-                @Nullable String[] entries = new String[2 * random.nextInt(4)];
+                @Nullable
+                String[] entries = new String[2 * random.nextInt(4)];
                 for (int i = 0; i < entries.length; i += 2) {
                     entries[i] = "key" + (1 + i / 2);
                     entries[i + 1] = random.nextInt(5) == 0 ? null : text(50);

@@ -31,7 +31,8 @@ class RoutingTest {
 
     private static Sighting member(String name, boolean alive, MemberState state, int capacity, RoutingPlan plan) {
         Member member = new Member(
-                node(name), 1, Set.of(MemberRole.INGEST), Map.of(Routing.DOOR, "127.0.0.1:1"), state, capacity, 0, plan, 1,
+                node(name), 1, Set.of(MemberRole.INGEST), Map.of(Routing.DOOR, "127.0.0.1:1"), state, capacity, 0, plan,
+                1,
                 "test");
         return new Sighting(member, alive, 0);
     }
@@ -81,10 +82,12 @@ class RoutingTest {
     void onlyIngestNodesWithAnOpenDoorCount() {
         add("n1");
         Member gateway = new Member(
-                node("g1"), 1, Set.of(MemberRole.GATEWAY), Map.of("grpc", "127.0.0.1:1"), MemberState.READY, Member.IDLE, 0,
+                node("g1"), 1, Set.of(MemberRole.GATEWAY), Map.of("grpc", "127.0.0.1:1"), MemberState.READY,
+                Member.IDLE, 0,
                 RoutingPlan.NONE, 1, "test");
         Member closed = new Member(
-                node("n2"), 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE, 0, RoutingPlan.NONE, 1,
+                node("n2"), 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE, 0, RoutingPlan.NONE,
+                1,
                 "test");
         members.add(new Sighting(gateway, true, 0));
         members.add(new Sighting(closed, true, 0));

@@ -37,7 +37,8 @@ class BatchLettersTest {
 
     private static BatchLetter letter(int number, String reason) {
         return new BatchLetter(
-                BatchId.parse("n1-5e0f93aa-3-" + number), Optional.of(Origin.parse("gateway-5e0f93aa-7-" + number + " 2")),
+                BatchId.parse("n1-5e0f93aa-3-" + number),
+                Optional.of(Origin.parse("gateway-5e0f93aa-7-" + number + " 2")),
                 new TenantId("acme"), Signal.LOGS, 7,
                 Instant.parse("2026-12-17T14:00:00.123Z"), "transfer", "grpc://store:9401", reason, 0, 0);
     }
@@ -59,7 +60,8 @@ class BatchLettersTest {
 
         BatchLetters after = open();
 
-        assertThat(after.all()).isEqualTo(before.all()).extracting(BatchLetter::reason).containsExactly("no: such column", "x");
+        assertThat(after.all()).isEqualTo(before.all()).extracting(BatchLetter::reason)
+                .containsExactly("no: such column", "x");
         ByteBuffer kept = after.rows(after.all().getFirst());
         assertThat(kept.slice(0, 10)).isEqualTo(rows(10));
         assertThat(kept.slice(10, 90_000)).isEqualTo(rows(90_000));

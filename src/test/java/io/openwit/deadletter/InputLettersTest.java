@@ -49,7 +49,8 @@ class InputLettersTest {
                 "not an OTLP request:\nno \"length\"",
                 0,
                 new SourceRange("otlp_logs", 3, offset, offset),
-                new Payload(null, null, List.of(Map.entry("trace", new byte[] {1, 2}), Map.entry("trace", new byte[0])), value));
+                new Payload(null, null, List.of(Map.entry("trace", new byte[] {1, 2}), Map.entry("trace", new byte[0])),
+                        value));
     }
 
     private static List<Kept> all(InputLetters letters) throws IOException {
@@ -100,7 +101,8 @@ class InputLettersTest {
         assertThat(telemetry.alarms().standing()).isEmpty();
         assertThat(root.resolve("deadletter")).isEmptyDirectory();
         letters.keep(letter(7, new byte[10]));
-        assertThat(letters.find(letters.id(kept.get(0)), true)).as("an id never comes to mean another letter").isEmpty();
+        assertThat(letters.find(letters.id(kept.get(0)), true)).as("an id never comes to mean another letter")
+                .isEmpty();
     }
 
     @Test
@@ -141,7 +143,8 @@ class InputLettersTest {
 
         assertThat(kept).isBetween(50, 62);
         try (var files = Files.list(root.resolve("deadletter"))) {
-            assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isBetween(MAX_BYTES - (200 << 10), MAX_BYTES);
+            assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isBetween(MAX_BYTES - (200 << 10),
+                    MAX_BYTES);
         }
         letters.remove(letters.read(1, false));
         assertThat(letters.keep(letter(kept, new byte[100 << 10]))).isTrue();
@@ -151,7 +154,8 @@ class InputLettersTest {
     void aLetterThatHasNoRoomHoldsUpNoSmallerOne() throws IOException {
         InputLetter large = letter(1, new byte[(int) MAX_BYTES]);
 
-        assertThat(open().keep(List.of(letter(0, new byte[10]), large, letter(2, new byte[10])), true).stream()).containsExactly(0, 2);
+        assertThat(open().keep(List.of(letter(0, new byte[10]), large, letter(2, new byte[10])), true).stream())
+                .containsExactly(0, 2);
 
         assertThat(offsets(all(open()))).containsExactly(0L, 2L);
     }
@@ -189,7 +193,8 @@ class InputLettersTest {
                 if (kept.letter().payload().value() != null) {
                     long offset = kept.letter().record().first();
                     assertThat(offset).as("bit " + bit).isIn(0L, 2L);
-                    assertThat(kept.letter().line()).isEqualTo(letter(offset, ("value " + offset).getBytes(UTF_8)).line());
+                    assertThat(kept.letter().line())
+                            .isEqualTo(letter(offset, ("value " + offset).getBytes(UTF_8)).line());
                 }
             }
             assertThat(Files.readAllBytes(file)).isEqualTo(flipped);

@@ -40,8 +40,8 @@ class PacedScrubTest {
     void theScrubRestsAfterARoundAndAfterAFailure() {
         assertThat(stepsInAMinute(OptionalLong::empty)).isEqualTo(1);
         assertThat(stepsInAMinute(() -> {
-                    throw new IOException("the volume is away");
-                }))
+            throw new IOException("the volume is away");
+        }))
                 .isEqualTo(1);
     }
 }

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// the failed pages are already clean in the cache. So the test cuts the power directly afterwards. The unforced group
 /// is then lost, and if it was acknowledged, the test fails.
 class FailedForceTest {
-    /// Numbers of the forces that fail, counted per thread: the first one of the WAL's writer, and others before the end
-    /// of a segment.
+    /// Numbers of the forces that fail, counted per thread: the first one of the WAL's writer, and others before the
+    /// end of a segment.
     private static final List<Integer> EARLY = List.of(1, 2, 9);
 
     /// A force after the end of a segment.

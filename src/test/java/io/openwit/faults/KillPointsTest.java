@@ -54,7 +54,8 @@ class KillPointsTest {
             outside.openStorage();
             Path data = directory.resolve("data");
             Map<String, String> settings = outside.settings(data);
-            LoadRun load = outside.load(how -> how.connections(16).rowsPerRequest(Effort.of(50, 200)).rowsPerSecond(12_000));
+            LoadRun load =
+                    outside.load(how -> how.connections(16).rowsPerRequest(Effort.of(50, 200)).rowsPerSecond(12_000));
             int starting = 0;
             List<Point> points = points(random);
             for (Point point : points) {

@@ -63,11 +63,12 @@ final class Mount implements AutoCloseable {
 
     /// Unmounts the file system. Processes that have just ended may still use it for a moment.
     void unmount() {
-        await().atMost(UNMOUNT_LIMIT).pollInterval(Duration.ofMillis(50)).ignoreExceptionsInstanceOf(IOException.class).until(
-                () -> {
-                    Command.of("umount", at.toString()).run();
-                    return true;
-                });
+        await().atMost(UNMOUNT_LIMIT).pollInterval(Duration.ofMillis(50)).ignoreExceptionsInstanceOf(IOException.class)
+                .until(
+                        () -> {
+                            Command.of("umount", at.toString()).run();
+                            return true;
+                        });
         mounted = false;
     }
 

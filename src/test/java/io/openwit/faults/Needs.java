@@ -28,7 +28,8 @@ public final class Needs {
         root();
         tool("mkfs.ext4", "e2fsprogs");
         tool("mount", "mount");
-        need(Files.exists(Path.of("/dev/loop-control")), "there are no loop devices here: /dev/loop-control is missing");
+        need(Files.exists(Path.of("/dev/loop-control")),
+                "there are no loop devices here: /dev/loop-control is missing");
     }
 
     /// Requires a program on the `PATH`.

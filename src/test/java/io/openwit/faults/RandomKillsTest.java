@@ -54,7 +54,8 @@ class RandomKillsTest {
             Account account = outside.drained(settings);
 
             long retried = load.report().total().requestsRetried();
-            System.out.printf("faults: %d kills at random times: retried=%d %s seed=%d%n", KILLS + 1, retried, account, seed);
+            System.out.printf("faults: %d kills at random times: retried=%d %s seed=%d%n", KILLS + 1, retried, account,
+                    seed);
             assertThat(retried).as("the kills were felt").isPositive();
             assertThat(account.acknowledged()).isGreaterThan(1000);
             assertThat(account.lost()).as("lost, seed " + seed).isZero();

@@ -45,9 +45,11 @@ class StoragePowerCutTest {
                 disk.mount();
             }
             assertThat(answered).hasSize(CUTS * BATCHES);
-            try (RunningStorage storage = RunningStorage.start(StorageConfig.of(data.resolve("storage"), "127.0.0.1", 0))) {
+            try (RunningStorage storage =
+                    RunningStorage.start(StorageConfig.of(data.resolve("storage"), "127.0.0.1", 0))) {
                 String ids = answered.stream().map(id -> "'" + id + "'").collect(Collectors.joining(", "));
-                assertThat(Account.count(storage, "logs where batch_id in (" + ids + ")")).isEqualTo((long) ROWS * answered.size());
+                assertThat(Account.count(storage, "logs where batch_id in (" + ids + ")"))
+                        .isEqualTo((long) ROWS * answered.size());
                 assertThat(Account.count(storage, "logs")).isEqualTo((long) ROWS * answered.size());
             }
         }

@@ -67,7 +67,8 @@ class VolumeTest {
 
             List<ArchiveDamage> damages = new ArrayList<>();
             List<ArchivedFile> files = new ArrayList<>();
-            new ArchiveVerifier(new ArchiveReader(disk, config.dir()), ArchiveSelection.ALL, damages::add).verify(files::add);
+            new ArchiveVerifier(new ArchiveReader(disk, config.dir()), ArchiveSelection.ALL, damages::add)
+                    .verify(files::add);
             assertThat(damages).isEmpty();
             assertThat(files).hasSize(tenants);
         }

@@ -66,7 +66,8 @@ class BatchMetadataTest {
 
     @Test
     void anOriginOfAnotherFormIsIgnored() throws MalformedBatchException {
-        String batch = "{\"batch_id\":\"n1-5e0f93aa-3-1\",\"tenant\":\"acme\",\"signal\":\"logs\",\"rows\":1,\"origin\":";
+        String batch =
+                "{\"batch_id\":\"n1-5e0f93aa-3-1\",\"tenant\":\"acme\",\"signal\":\"logs\",\"rows\":1,\"origin\":";
 
         assertThat(parse(batch + "\"" + ORIGIN + "\"}").origin()).contains(new Origin(ORIGIN, 0));
         for (String foreign : new String[] {

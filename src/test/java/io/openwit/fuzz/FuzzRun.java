@@ -96,7 +96,8 @@ record FuzzRun(int exitCode, long runs, long edges, long featuresBefore, long fe
 
     private static FuzzRun parse(int exitCode, String log) {
         return new FuzzRun(
-                exitCode, number(RUNS, 1, log), number(BEFORE, 1, log), number(BEFORE, 2, log), number(AFTER, 1, log), log);
+                exitCode, number(RUNS, 1, log), number(BEFORE, 1, log), number(BEFORE, 2, log), number(AFTER, 1, log),
+                log);
     }
 
     private static long number(Pattern pattern, int group, String log) {

@@ -427,9 +427,9 @@ class BatchingTest {
     void jsonIsReadAsTheSameRows() {
         byte[] json =
                 """
-                {"resourceLogs":[{"scopeLogs":[{"logRecords":[
-                  {"timeUnixNano":"1795478400000000001","body":{"stringValue":"a"}},
-                  {"timeUnixNano":"1795478400000000002","body":{"stringValue":"b"}}]}]}]}"""
+                        {"resourceLogs":[{"scopeLogs":[{"logRecords":[
+                          {"timeUnixNano":"1795478400000000001","body":{"stringValue":"a"}},
+                          {"timeUnixNano":"1795478400000000002","body":{"stringValue":"b"}}]}]}]}"""
                         .getBytes(UTF_8);
         Call good = at.send(json, ACME, "http", Encoding.JSON);
         Call bad = at.send("{\"resourceLogs\":[".getBytes(UTF_8), ACME, "http", Encoding.JSON);

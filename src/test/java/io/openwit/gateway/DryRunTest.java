@@ -57,7 +57,8 @@ class DryRunTest {
         byte[] real = "{\"message\":\"m\",\"code\":1}".getBytes(UTF_8);
         try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
             body.write(real, 0, real.length);
-            door.gateway.submit(new ExportRequest(ACME, Signal.LOGS, Encoding.NDJSON, body, null, "http")).outcome().join();
+            door.gateway.submit(new ExportRequest(ACME, Signal.LOGS, Encoding.NDJSON, body, null, "http")).outcome()
+                    .join();
         }
 
         DryRun.Result result = run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}\n{\"message\":\"m\",\"code\":2}");
@@ -82,7 +83,8 @@ class DryRunTest {
     void aResourceThatEachBatchRepeatsDoesNotFillTheHeap() {
         ResourceLogs.Builder logs = ResourceLogs.newBuilder();
         for (String key : List.of("a", "b", "c")) {
-            logs.getResourceBuilder().addAttributesBuilder().setKey(key).getValueBuilder().setStringValue(key.repeat(900_000));
+            logs.getResourceBuilder().addAttributesBuilder().setKey(key).getValueBuilder()
+                    .setStringValue(key.repeat(900_000));
         }
         logs.addScopeLogsBuilder().addAllLogRecords(Collections.nCopies(700_000, LogRecord.getDefaultInstance()));
         byte[] request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build().toByteArray();

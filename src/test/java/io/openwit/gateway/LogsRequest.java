@@ -37,7 +37,8 @@ public final class LogsRequest {
     private static byte[] withTime(long nanos, int rows) {
         ScopeLogs.Builder scope = ScopeLogs.newBuilder();
         for (int i = 0; i < rows; i++) {
-            scope.addLogRecords(LogRecord.newBuilder().setTimeUnixNano(nanos).setBody(AnyValue.newBuilder().setStringValue("row " + i)));
+            scope.addLogRecords(LogRecord.newBuilder().setTimeUnixNano(nanos)
+                    .setBody(AnyValue.newBuilder().setStringValue("row " + i)));
         }
         return ExportLogsServiceRequest.newBuilder()
                 .addResourceLogs(ResourceLogs.newBuilder().addScopeLogs(scope))
@@ -98,7 +99,8 @@ public final class LogsRequest {
                 .getScopeLogsBuilder(0)
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(1, UnknownFieldSet.Field.newBuilder()
-                                .addLengthDelimited(InstrumentationScope.newBuilder().setName("late").build().toByteString())
+                                .addLengthDelimited(
+                                        InstrumentationScope.newBuilder().setName("late").build().toByteString())
                                 .build())
                         .build());
         return late.bytes();

@@ -137,7 +137,8 @@ class MessageSizeTest {
             records.add(log(noise(30_000)).build());
         }
 
-        assertThat(send(Signal.LOGS, logs(Resource.getDefaultInstance(), records))).isEqualTo(new Accepted(300, 0, 0, ""));
+        assertThat(send(Signal.LOGS, logs(Resource.getDefaultInstance(), records)))
+                .isEqualTo(new Accepted(300, 0, 0, ""));
         assertThat(batches.stream().mapToInt(batch -> batch.header().rows()).sum()).isEqualTo(300);
     }
 
@@ -170,7 +171,8 @@ class MessageSizeTest {
             resource.addAttributes(entry("key." + i, "value"));
         }
         List<LogRecord> short1 = Collections.nCopies(300, log("short").build());
-        List<LogRecord> long1 = List.of(log(noise(900_000)).build(), log(noise(900_000)).build(), log(noise(900_000)).build());
+        List<LogRecord> long1 =
+                List.of(log(noise(900_000)).build(), log(noise(900_000)).build(), log(noise(900_000)).build());
 
         GatewayFixture.Call first = at.send(logs(Resource.getDefaultInstance(), long1).toByteArray());
         GatewayFixture.Call second = at.send(logs(resource.build(), short1).toByteArray());
@@ -197,7 +199,9 @@ class MessageSizeTest {
         }
         large.addAttributes(entry("medium", noise(100_000)));
 
-        assertThat(send(Signal.LOGS, logs(Resource.getDefaultInstance(), List.of(log("before").build(), large.build(), log(noise(MIB)).build()))))
+        assertThat(send(Signal.LOGS,
+                logs(Resource.getDefaultInstance(),
+                        List.of(log("before").build(), large.build(), log(noise(MIB)).build()))))
                 .isEqualTo(cut(3, "1 row"));
 
         List<Map<String, Object>> rows = new ArrayList<>();
@@ -337,7 +341,8 @@ class MessageSizeTest {
     void aPointWithMoreBucketsThanAMessageHoldsIsRefused() throws Exception {
         ExportMetricsServiceRequest.Builder request = ExportMetricsServiceRequest.newBuilder();
         Metric.Builder metric = request.addResourceMetricsBuilder().addScopeMetricsBuilder().addMetricsBuilder();
-        metric.getGaugeBuilder().addDataPoints(NumberDataPoint.newBuilder().setTimeUnixNano(FakeClocks.START_NANOS).setAsInt(1));
+        metric.getGaugeBuilder()
+                .addDataPoints(NumberDataPoint.newBuilder().setTimeUnixNano(FakeClocks.START_NANOS).setAsInt(1));
         send(Signal.METRICS, request.build());
         var point = metric.getHistogramBuilder().setAggregationTemporalityValue(2).addDataPointsBuilder();
         point.setTimeUnixNano(FakeClocks.START_NANOS).setCount(0).addBucketCounts(0);

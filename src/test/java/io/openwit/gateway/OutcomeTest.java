@@ -75,8 +75,10 @@ class OutcomeTest {
                             Encoding.PROTOBUF,
                             body(),
                             null,
-                            "grpc"), new RequestIdentity(
-                            RequestName.NONE, new UnacknowledgedRequests(at.clocks, at.telemetry.metrics())), false);
+                            "grpc"),
+                            new RequestIdentity(
+                                    RequestName.NONE, new UnacknowledgedRequests(at.clocks, at.telemetry.metrics())),
+                            false);
                     request.addPart();
                     request.addPart();
                     request.done(new Accepted(0, 0, 0, ""));

@@ -70,7 +70,8 @@ class RejectsTest {
 
     @Test
     void linesThatAreNoObjectsAreKeptAsTheyCame() throws Exception {
-        export(Encoding.NDJSON, "{\"message\":\"good\"}\nno json\n{\"time\":\"1970-01-01T00:00:01Z\"}\n[1]".getBytes(UTF_8));
+        export(Encoding.NDJSON,
+                "{\"message\":\"good\"}\nno json\n{\"time\":\"1970-01-01T00:00:01Z\"}\n[1]".getBytes(UTF_8));
 
         assertThat(kept).extracting(Rejects.Rows::encoding).containsExactly(Encoding.NDJSON, Encoding.PROTOBUF);
         assertThat(kept).extracting(Rejects.Rows::rejected).containsExactly(2L, 1L);

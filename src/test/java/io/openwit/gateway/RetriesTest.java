@@ -39,12 +39,14 @@ class RetriesTest {
     }
 
     /// Sends a request, lets the first node answer, and returns the header that the node received.
-    private BatchHeader send(byte[] request, @Nullable SourceRange record, Outcome ofNode, boolean isHeard) throws Exception {
+    private BatchHeader send(byte[] request, @Nullable SourceRange record, Outcome ofNode, boolean isHeard)
+            throws Exception {
         try (RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc")) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                    caller, Signal.LOGS, Encoding.PROTOBUF, body, null, record, false, record == null ? "grpc" : "kafka"));
+                    caller, Signal.LOGS, Encoding.PROTOBUF, body, null, record, false,
+                    record == null ? "grpc" : "kafka"));
             at.clocks.advance(GatewayFixture.TIMEOUT);
             at.run();
             Offer offer = at.node().next();
@@ -192,7 +194,8 @@ class RetriesTest {
                 body.write(request, 0, request.length);
                 Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
                 PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                        caller, Signal.LOGS, Encoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), false, "kafka"));
+                        caller, Signal.LOGS, Encoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), false,
+                        "kafka"));
                 at.clocks.advance(GatewayFixture.TIMEOUT);
                 at.run();
                 assertThat(answer.outcome().join()).isEqualTo(new Accepted(40, 0, 0, ""));

@@ -36,7 +36,8 @@ class ArchitectureTest {
 
     /// Each library with the packages that may use it. A home includes its sub-packages.
     private static final Map<String, List<String>> HOMES = Map.ofEntries(
-            Map.entry("org.apache.arrow", List.of("columnar", "flight", "handoff", "archive", "parquet", "storage", "admin.api")),
+            Map.entry("org.apache.arrow",
+                    List.of("columnar", "flight", "handoff", "archive", "parquet", "storage", "admin.api")),
             Map.entry("io.grpc", List.of("tls", "source.grpc", "bulk", "flight", "handoff", "storage", "load")),
             Map.entry("com.google.protobuf", List.of("otlp", "bulk", "flight", "load")),
             Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
@@ -165,8 +166,8 @@ class ArchitectureTest {
         List<String> allowed = quotedIn(lineWith("read the system clock or create threads"));
 
         assertThat(classes.stream()
-                        .filter(type -> !allowed.contains(packageOf(type.name())))
-                        .flatMap(type -> clocksAndThreadsOf(type).stream()))
+                .filter(type -> !allowed.contains(packageOf(type.name())))
+                .flatMap(type -> clocksAndThreadsOf(type).stream()))
                 .isEmpty();
     }
 

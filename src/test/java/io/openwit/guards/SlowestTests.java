@@ -17,8 +17,8 @@ import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
-/// Prints the test classes that took the most CPU time, from [CpuTimes] and the reports that Surefire wrote. `mvn verify`
-/// calls it at its end.
+/// Prints the test classes that took the most CPU time, from [CpuTimes] and the reports that Surefire wrote. `mvn
+/// verify` calls it at its end.
 public final class SlowestTests {
     private static final int SHOWN = 20;
 

@@ -124,8 +124,8 @@ class TidyTest {
         assertThat(tested).allSatisfy(section -> assertNamesTests(section.group(2), section.group(3)));
     }
 
-    /// A door is tested if the line has a case in [EachDoorTest], or names a test of that door's class or one that tries
-    /// several doors.
+    /// A door is tested if the line has a case in [EachDoorTest], or names a test of that door's class or one that
+    /// tries several doors.
     @Test
     void everyBadInputIsTestedAtEachDoorThatItCanReach() throws IOException {
         Map<Integer, Boolean> sharedCases = EachDoorTest.lines();

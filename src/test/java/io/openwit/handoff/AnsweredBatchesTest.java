@@ -38,7 +38,8 @@ class AnsweredBatchesTest {
 
     @Test
     void linesOfEarlierReleasesCount() throws IOException {
-        Path file = Files.writeString(dir.resolve("restore.state"), "openwit restore 1 " + ENDPOINT + "\n" + ANSWERED + "\n");
+        Path file = Files.writeString(dir.resolve("restore.state"),
+                "openwit restore 1 " + ENDPOINT + "\n" + ANSWERED + "\n");
 
         try (AnsweredBatches answered = AnsweredBatches.open(new FileDisk(), file, ENDPOINT)) {
             assertThat(answered.contains(ANSWERED)).isTrue();

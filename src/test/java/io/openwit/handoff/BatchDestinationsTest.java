@@ -83,7 +83,8 @@ class BatchDestinationsTest {
 
         List<Frame> frames = log.frames();
         assertThat(frames).hasSize(2 * TENANTS.size());
-        assertThat(frames.subList(0, TENANTS.size())).allSatisfy(frame -> assertThat(destinations.of(frame)).isIn(A, B));
+        assertThat(frames.subList(0, TENANTS.size()))
+                .allSatisfy(frame -> assertThat(destinations.of(frame)).isIn(A, B));
         assertThat(frames.subList(TENANTS.size(), frames.size()))
                 .allSatisfy(frame -> assertThat(destinations.of(frame)).isEqualTo(C));
         assertThat(destinations.endpoints()).containsExactly(C, A, B);
@@ -197,7 +198,8 @@ class BatchDestinationsTest {
 
         BatchDestinations destinations = log.destinations(A);
 
-        assertThat(log.deliverAll(destinations, A)).containsAll(log.ids().stream().filter(id -> !ofA.contains(id)).toList());
+        assertThat(log.deliverAll(destinations, A))
+                .containsAll(log.ids().stream().filter(id -> !ofA.contains(id)).toList());
     }
 
     @Test
@@ -230,7 +232,8 @@ class BatchDestinationsTest {
         damage("a=grpc", "c=grpc");
         log.restart();
 
-        assertThatIOException().isThrownBy(() -> log.destinations(A, B)).withMessageContaining("endpoints.txt is damaged");
+        assertThatIOException().isThrownBy(() -> log.destinations(A, B))
+                .withMessageContaining("endpoints.txt is damaged");
         assertThatIOException().isThrownBy(() -> log.destinations(A)).withMessageContaining("endpoints.txt is damaged");
     }
 

@@ -32,7 +32,7 @@ class BatchReaderTest {
             SplittableRandom random = new SplittableRandom(7);
             for (int i = 0; i < 4; i++) {
                 String text = random.ints(700_000, ' ', '~').collect(
-                                StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                        StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                         .toString();
                 log.append(TestBatches.logs(TenantId.DEFAULT, text));
             }

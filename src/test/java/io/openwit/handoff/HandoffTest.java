@@ -228,7 +228,7 @@ class HandoffTest {
         }
 
         await().atMost(60, SECONDS).untilAsserted(() -> assertThat(
-                        telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
+                telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
                 .contains("has not answered batch " + first));
         await().atMost(60, SECONDS).until(() -> {
             slow.advanceMillis(50);
@@ -331,7 +331,7 @@ class HandoffTest {
         start(withTimeout(Acknowledge.PER_BATCH, Duration.ofMillis(300)));
 
         await().atMost(60, SECONDS).untilAsserted(() -> assertThat(
-                        telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
+                telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
                 .contains("silent for 300 ms")
                 .contains("grpc://127.0.0.1:" + storage.port()));
         storage.react((id, answers) -> answers.answer(id));
@@ -385,7 +385,7 @@ class HandoffTest {
         start(withTimeout(Acknowledge.PER_STREAM, Duration.ofMillis(100)));
 
         await().atMost(60, SECONDS).untilAsserted(() -> assertThat(
-                        telemetry.alarms().standing().getOrDefault("storage-slow", ""))
+                telemetry.alarms().standing().getOrDefault("storage-slow", ""))
                 .contains("has not ended a stream", log.ids().getFirst().toString()));
         mayEnd.countDown();
         awaitStored();
@@ -451,8 +451,8 @@ class HandoffTest {
         Set<String> refused = ConcurrentHashMap.newKeySet();
         storage.react((id, answers) -> {
             if (storage.received().stream()
-                    .anyMatch(batch ->
-                            batch.metadata().contains("\"batch_id\":\"" + id + "\",\"tenant\":\"careless\""))) {
+                    .anyMatch(batch -> batch.metadata()
+                            .contains("\"batch_id\":\"" + id + "\",\"tenant\":\"careless\""))) {
                 refused.add(id);
                 Thread.sleep(20); // meanwhile others come
                 throw CallStatus.INVALID_ARGUMENT.withDescription("no such column").toRuntimeException();
@@ -751,8 +751,9 @@ class HandoffTest {
 
         start(config());
 
-        await().atMost(60, SECONDS).untilAsserted(() ->
-                assertThat(telemetry.alarms().standing().getOrDefault("batch-refused", "")).contains("nobody is here"));
+        await().atMost(60, SECONDS)
+                .untilAsserted(() -> assertThat(telemetry.alarms().standing().getOrDefault("batch-refused", ""))
+                        .contains("nobody is here"));
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().values().stream().allMatch(times -> times > 2));
         assertThat(letters.all()).isEmpty();
 
@@ -767,7 +768,8 @@ class HandoffTest {
         BatchId id = append(TestBatches.logs(ACME, "a"));
         letters.keep(
                 new BatchLetter(
-                        id, Optional.empty(), ACME, Signal.LOGS, 1, Instant.EPOCH, "transfer", "grpc://x", "no such column",
+                        id, Optional.empty(), ACME, Signal.LOGS, 1, Instant.EPOCH, "transfer", "grpc://x",
+                        "no such column",
                         0, 0),
                 ByteBuffer.wrap(new byte[100]));
 
@@ -816,8 +818,8 @@ class HandoffTest {
                 5,
                 Compression.LZ4));
 
-        await().atMost(60, SECONDS).untilAsserted(() ->
-                assertThat(telemetry.alarms().standing().getOrDefault("batch-refused", ""))
+        await().atMost(60, SECONDS)
+                .untilAsserted(() -> assertThat(telemetry.alarms().standing().getOrDefault("batch-refused", ""))
                         .contains("has stopped", bad, "deadletter.max_bytes"));
         assertThat(storage.timesReceived()).as("two before it, and the window").hasSize(7);
 
@@ -863,10 +865,9 @@ class HandoffTest {
         awaitStored();
         assertThat(storage.streams()).isEqualTo(2);
         assertThat(telemetry
-                        .metrics()
-                        .handoffBatches
-                        .labelValues("grpc://127.0.0.1:" + storage.port(), "unknown_answer")
-                        .get())
+                .metrics().handoffBatches
+                .labelValues("grpc://127.0.0.1:" + storage.port(), "unknown_answer")
+                .get())
                 .isEqualTo(1);
     }
 

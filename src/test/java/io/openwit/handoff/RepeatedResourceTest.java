@@ -48,18 +48,18 @@ class RepeatedResourceTest {
         Path log = dir.resolve("output");
         try (FakeStorage storage = new FakeStorage(0)) {
             Process process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                            "-Xmx64m",
-                            "-XX:+ExitOnOutOfMemoryError",
-                            "-XX:TieredStopAtLevel=1",
-                            "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                            "--sun-misc-unsafe-memory-access=allow",
-                            "--enable-native-access=ALL-UNNAMED",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            SmallHeap.class.getName(),
-                            dir.resolve("data").toString(),
-                            Integer.toString(storage.port()))
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-Xmx64m",
+                    "-XX:+ExitOnOutOfMemoryError",
+                    "-XX:TieredStopAtLevel=1",
+                    "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                    "--sun-misc-unsafe-memory-access=allow",
+                    "--enable-native-access=ALL-UNNAMED",
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    SmallHeap.class.getName(),
+                    dir.resolve("data").toString(),
+                    Integer.toString(storage.port()))
                     .redirectOutput(Redirect.DISCARD)
                     .redirectError(log.toFile())
                     .start();

@@ -64,7 +64,8 @@ class TimedRedriveTest {
         BatchId id = BatchId.parse("n1-5e0f93aa-3-" + number);
         letters.keep(
                 new BatchLetter(
-                        id, Optional.empty(), ACME, Signal.LOGS, 1, START, stage, "grpc://store:9401", "no such column", 0,
+                        id, Optional.empty(), ACME, Signal.LOGS, 1, START, stage, "grpc://store:9401", "no such column",
+                        0,
                         0),
                 ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),
                 TestBatches.logs(ACME, "row " + number).rows(),

@@ -91,9 +91,10 @@ class WalReplayTest {
         assertThat(counts.batches()).isEqualTo(2);
         assertThat(counts.rows()).isEqualTo(3);
         assertThat(storage.timesReceived()).containsOnlyKeys(first.toString(), last.toString());
-        assertThat(storage.received()).extracting(Received::texts).containsExactlyInAnyOrder(List.of("d", "e"), List.of("m"));
-        assertThat(storage.received()).allSatisfy(batch ->
-                assertThat(batch.metadata()).contains("\"sender\":\"n1\"").doesNotContain("sender_epoch", "settled"));
+        assertThat(storage.received()).extracting(Received::texts).containsExactlyInAnyOrder(List.of("d", "e"),
+                List.of("m"));
+        assertThat(storage.received()).allSatisfy(batch -> assertThat(batch.metadata()).contains("\"sender\":\"n1\"")
+                .doesNotContain("sender_epoch", "settled"));
         assertThat(contentsOf(copy)).as("the copy").isEqualTo(before);
     }
 
@@ -154,7 +155,8 @@ class WalReplayTest {
 
         assertThat(counts.answered()).isEqualTo(3);
         assertThat(counts.complete()).isFalse();
-        assertThat(damages).singleElement().extracting(Damage::what).asString().contains("the end of the WAL is missing");
+        assertThat(damages).singleElement().extracting(Damage::what).asString()
+                .contains("the end of the WAL is missing");
     }
 
     @Test
@@ -227,7 +229,8 @@ class WalReplayTest {
         BatchDestinations destinations = log.destinations(a, b);
         Map<String, String> owners = new TreeMap<>();
         for (TenantId tenant : IntStream.range(0, 20).mapToObj(i -> new TenantId("t" + i)).toList()) {
-            owners.put(log.append(TestBatches.logs(tenant, "row of " + tenant)).toString(), destinations.of(tenant).name());
+            owners.put(log.append(TestBatches.logs(tenant, "row of " + tenant)).toString(),
+                    destinations.of(tenant).name());
         }
         List<String> ofA = owners.keySet().stream().filter(id -> owners.get(id).equals("a")).toList();
         List<String> ofB = owners.keySet().stream().filter(id -> owners.get(id).equals("b")).toList();

@@ -86,7 +86,8 @@ final class GrpcTarget implements Target {
                 call.close(Status.RESOURCE_EXHAUSTED.withDescription("over quota"), details(quota.delay()));
             case Reply.Bad bad -> call.close(Status.INVALID_ARGUMENT.withDescription(bad.message()), new Metadata());
             case Reply.Cut cut -> server.shutdownNow();
-            case Reply.Silence silence -> {}
+            case Reply.Silence silence -> {
+            }
         }
     }
 

@@ -151,12 +151,12 @@ final class OtlpGeneratorTest {
         assertThat(large.getResourceLogsCount()).isEqualTo(4);
         assertThat(small.getResourceLogsCount()).isEqualTo(1);
         assertThat(large.getResourceLogsList()).allSatisfy(resource -> assertThat(
-                        resource.getResource().getAttributesList().stream().map(KeyValue::getKey))
+                resource.getResource().getAttributesList().stream().map(KeyValue::getKey))
                 .contains("service.name", "service.instance.id", "host.name"));
         Set<String> services = new HashSet<>();
         for (int i = 0; i < 50; i++) {
             services.add(value(ExportLogsServiceRequest.parseFrom(request(Signal.LOGS, i * 10L, 10))
-                            .getResourceLogs(0).getResource().getAttributesList(), "service.name")
+                    .getResourceLogs(0).getResource().getAttributesList(), "service.name")
                     .getValue().getStringValue());
         }
         assertThat(services).hasSizeGreaterThan(5);
@@ -223,7 +223,7 @@ final class OtlpGeneratorTest {
             }
         }
         assertThat(kinds.get(Metric.DataCase.SUMMARY)).allSatisfy(metric -> assertThat(
-                        metric.getSummary().getDataPoints(0).getQuantileValuesList())
+                metric.getSummary().getDataPoints(0).getQuantileValuesList())
                 .extracting(quantile -> quantile.getQuantile())
                 .containsExactly(0.5, 0.9, 0.99));
         assertThat(unknownFields(ExportMetricsServiceRequest.parseFrom(request).toString())).isFalse();

@@ -162,7 +162,7 @@ class BatchTablesTest {
         assertThat(state(1)).isEqualTo(State.STORED);
         assertThat(state(2)).isEqualTo(State.WAL_WRITTEN);
         assertThat(finder.search(new BatchSearch(
-                        Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(State.STORED), 10)))
+                Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(State.STORED), 10)))
                 .extracting(BatchSearch.Found::id)
                 .containsExactly(id(1).toString());
     }
@@ -318,7 +318,8 @@ class BatchTablesTest {
         return row(sequence, false, "handoff", position, end, ARRIVAL);
     }
 
-    private static BatchRow row(long sequence, boolean copy, String follower, long position, long end, Instant arrival) {
+    private static BatchRow row(long sequence, boolean copy, String follower, long position, long end,
+            Instant arrival) {
         return new BatchRow(
                 id(sequence),
                 copy,

@@ -45,12 +45,12 @@ public class EmbeddedPostgresServerTest {
     @Test
     void anOrphanOfAKilledProcessIsStoppedAndItsDataKept() throws Exception {
         Process owner = new ProcessBuilder(
-                        ProcessHandle.current().info().command().orElseThrow(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Owner.class.getName(),
-                        dir.toString())
+                ProcessHandle.current().info().command().orElseThrow(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Owner.class.getName(),
+                dir.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(dir.resolve("owner.log").toFile())
                 .start();
@@ -98,7 +98,8 @@ public class EmbeddedPostgresServerTest {
     private static void remember(EmbeddedPostgresServer server, long epoch) throws Exception {
         try (MetadataDatabase database = new MetadataDatabase(server.connectionString(), 2)) {
             database.prepare();
-            new BatchTables(database, 1, Long.MAX_VALUE).recordStart(new NodeStart(NODE, epoch, 1, true, 0), List.of(), 0);
+            new BatchTables(database, 1, Long.MAX_VALUE).recordStart(new NodeStart(NODE, epoch, 1, true, 0), List.of(),
+                    0);
         }
     }
 
@@ -114,7 +115,8 @@ public class EmbeddedPostgresServerTest {
         private Owner() {}
 
         public static void main(String[] arguments) throws Exception {
-            remember(EmbeddedPostgresServer.start(Path.of(arguments[0]), PostgresTemplate.BINARIES, new SecureRandom()), 9);
+            remember(EmbeddedPostgresServer.start(Path.of(arguments[0]), PostgresTemplate.BINARIES, new SecureRandom()),
+                    9);
             System.out.println("remembered");
             assertThat(System.in.read()).isNegative();
         }

@@ -127,11 +127,11 @@ class MetadataDatabaseTest {
             assertThat(control.drains()).isEmpty();
             BatchFinder finder = new BatchFinder(newer);
             assertThat(finder.search(new BatchSearch(
-                            Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)))
+                    Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)))
                     .extracting(BatchSearch.Found::state)
                     .containsExactly(State.WAL_WRITTEN, State.HANDED_OFF, State.STORED);
             assertThat(new BatchTables(newer, 1, 1)
-                            .recordStart(new NodeStart(new NodeId("n1"), 5, 1, false, 0), List.of("handoff"), 0))
+                    .recordStart(new NodeStart(new NodeId("n1"), 5, 1, false, 0), List.of("handoff"), 0))
                     .isEqualTo(new MetadataTables.Known(new NodeId("n1"), 5, 3, 300, 1));
         }
     }
@@ -145,13 +145,13 @@ class MetadataDatabaseTest {
             newer.prepare();
             assertThat(new ControlTables(newer).drains()).isEmpty();
             assertThat(newer.<String>ask(connection -> {
-                        try (ResultSet rows = connection
-                                .createStatement()
-                                .executeQuery("select max(version::int) from openwit_schema_history")) {
-                            rows.next();
-                            return rows.getString(1);
-                        }
-                    }))
+                try (ResultSet rows = connection
+                        .createStatement()
+                        .executeQuery("select max(version::int) from openwit_schema_history")) {
+                    rows.next();
+                    return rows.getString(1);
+                }
+            }))
                     .isEqualTo("5");
         }
     }

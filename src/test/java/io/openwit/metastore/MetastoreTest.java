@@ -86,7 +86,8 @@ class MetastoreTest {
         BatchTables tables = new BatchTables(database, 30, Long.MAX_VALUE);
         metastore = new Metastore(
                 (MetadataTables) Proxy.newProxyInstance(
-                        MetadataTables.class.getClassLoader(), new Class<?>[] {MetadataTables.class}, (_, method, arguments) -> {
+                        MetadataTables.class.getClassLoader(), new Class<?>[] {MetadataTables.class},
+                        (_, method, arguments) -> {
                             Object answer;
                             try {
                                 answer = method.invoke(tables, arguments);
@@ -165,7 +166,7 @@ class MetastoreTest {
         assertThat(search(null, null, null, State.STORED)).containsExactly(third, first);
         assertThat(search(null, null, null, State.WAL_WRITTEN)).containsExactly(waiting);
         assertThat(finder.search(new BatchSearch(
-                        Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 1)))
+                Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 1)))
                 .singleElement().extracting(BatchSearch.Found::state).isEqualTo(State.WAL_WRITTEN);
     }
 
@@ -265,7 +266,8 @@ class MetastoreTest {
     void aPostgresThatWasRestoredInAQuietTimeIsToldWhatItHasForgotten() throws Exception {
         BatchId kept = log.append(TestBatches.logs(ACME, "a"));
         metastore.step();
-        sql("create schema old", "create table old.batches as table openwit_batches", "create table old.logs as table openwit_logs",
+        sql("create schema old", "create table old.batches as table openwit_batches",
+                "create table old.logs as table openwit_logs",
                 "create table old.positions as table openwit_follower_positions");
         BatchId forgotten = log.append(TestBatches.logs(ACME, "b"));
         stored.set(log.endBytes());
@@ -273,7 +275,8 @@ class MetastoreTest {
         metastore.step();
         assertThat(finder.find(forgotten).orElseThrow().state()).isEqualTo(State.STORED);
 
-        sql("truncate openwit_batches, openwit_logs, openwit_follower_positions", "insert into openwit_batches table old.batches",
+        sql("truncate openwit_batches, openwit_logs, openwit_follower_positions",
+                "insert into openwit_batches table old.batches",
                 "insert into openwit_logs table old.logs", "insert into openwit_follower_positions table old.positions",
                 "drop schema old cascade");
         assertThat(finder.find(forgotten)).isEmpty();

@@ -57,9 +57,11 @@ public final class PostgresTemplate {
 
     private static synchronized Path template() throws IOException {
         // Another version of Postgres has another size, and cannot open the data of this one.
-        long version = PostgresTemplate.class.getResource("/postgres-linux-x86_64.txz").openConnection().getContentLengthLong();
+        long version = PostgresTemplate.class.getResource("/postgres-linux-x86_64.txz").openConnection()
+                .getContentLengthLong();
         Path template = BINARIES.resolve("template-" + version);
-        Files.createDirectories(BINARIES, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(BINARIES,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         try (FileChannel lock = FileChannel.open(BINARIES.resolve("template.lock"), CREATE, WRITE);
                 var _ = lock.lock()) {
             if (!Files.exists(template)) {

@@ -77,7 +77,7 @@ public final class SharedPostgres {
 
     private void execute(String sql) throws SQLException {
         try (Connection connection =
-                        DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres", "openwit", password);
+                DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres", "openwit", password);
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }

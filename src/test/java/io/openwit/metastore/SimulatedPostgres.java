@@ -72,7 +72,8 @@ public final class SimulatedPostgres implements MetadataTables {
             case 0 -> snapshot = tables.copy();
             case 1 -> tables = snapshot.copy();
             case 2, 3, 4 -> away = !away;
-            default -> {}
+            default -> {
+            }
         }
     }
 
@@ -117,8 +118,8 @@ public final class SimulatedPostgres implements MetadataTables {
             throw new StaleNodeException("epoch " + known.epoch() + " is there, and this is " + start.epoch());
         }
         // A handoff is removed only after its endpoint has acknowledged all of its batches.
-        tables.positions.replaceAll((follower, position) ->
-                handoffs.contains(follower) ? position : Math.max(position, start.logEnd()));
+        tables.positions.replaceAll(
+                (follower, position) -> handoffs.contains(follower) ? position : Math.max(position, start.logEnd()));
         long logEpoch = start.freshLog() ? start.epoch() : known.logEpoch();
         long position = logEpoch == known.logEpoch() ? known.position() : 0;
         return commit(new Known(start.node(), start.epoch(), logEpoch, position, known.writes() + 1));

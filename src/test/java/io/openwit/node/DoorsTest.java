@@ -37,13 +37,13 @@ class DoorsTest {
             int port = taken.getLocalPort();
 
             assertThatThrownBy(() -> doors.open("http", ConfigKeys.HTTP_PORT, "127.0.0.1", port, () -> {
-                        try (ServerSocket second = new ServerSocket()) {
-                            second.bind(taken.getLocalSocketAddress());
-                            return port;
-                        } catch (BindException e) {
-                            throw new IOException("outer", new IllegalStateException(e));
-                        }
-                    }))
+                try (ServerSocket second = new ServerSocket()) {
+                    second.bind(taken.getLocalSocketAddress());
+                    return port;
+                } catch (BindException e) {
+                    throw new IOException("outer", new IllegalStateException(e));
+                }
+            }))
                     .isInstanceOf(CommandException.class)
                     .hasMessage("ingestion.http.port: 127.0.0.1:" + port
                             + " is in use by another process: stop it, or choose another port (0 picks a free one)");
@@ -53,8 +53,8 @@ class DoorsTest {
     @Test
     void anAddressThatIsNotOursIsSaidSo() {
         assertThatThrownBy(() -> doors.open("grpc", ConfigKeys.GRPC_PORT, "192.0.2.1", 4317, () -> {
-                    throw new IOException("cannot", new BindException("Cannot assign requested address"));
-                }))
+            throw new IOException("cannot", new BindException("Cannot assign requested address"));
+        }))
                 .hasMessage("ingestion.grpc.port: cannot listen on 192.0.2.1:4317: Cannot assign requested address");
     }
 

@@ -134,8 +134,8 @@ class MainTest {
         assertThat(openwit("run", "--print-heap", "--set", "memory.max_memory_gb=4")).isZero();
         assertThat(out.toString()).isEqualTo("-Xmx896m\n");
         // Opening the pipe would wait for ever, because no process writes to it.
-        assertTimeoutPreemptively(Duration.ofMinutes(1), () ->
-                assertThat(openwit("run", "--print-heap", "--config", pipe.toString())).isZero());
+        assertTimeoutPreemptively(Duration.ofMinutes(1),
+                () -> assertThat(openwit("run", "--print-heap", "--config", pipe.toString())).isZero());
     }
 
     @Test

@@ -69,7 +69,8 @@ class StartWithBacklogTest {
         loops.start("wal-keeper", node.keeper());
         try {
             for (int number = 0; number < SMALL_BACKLOG_BYTES / batch.bytes(); number++) {
-                assertThat(node.consume(BenchBatches.anew(batch, number, TenantId.DEFAULT))).isInstanceOf(Accepted.class);
+                assertThat(node.consume(BenchBatches.anew(batch, number, TenantId.DEFAULT)))
+                        .isInstanceOf(Accepted.class);
             }
             awaitHeads();
         } finally {

@@ -39,15 +39,15 @@ class AllocationTest {
     void aMillionRowsAreReadIntoWarmColumnsWithoutAllocation(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("output");
         Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xbatch",
-                        "-XX:+UseSerialGC",
-                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "--enable-native-access=ALL-UNNAMED",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        AllocationTest.class.getName())
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xbatch",
+                "-XX:+UseSerialGC",
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "--enable-native-access=ALL-UNNAMED",
+                "-cp",
+                System.getProperty("java.class.path"),
+                AllocationTest.class.getName())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

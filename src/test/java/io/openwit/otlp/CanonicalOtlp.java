@@ -255,7 +255,8 @@ public final class CanonicalOtlp {
                 clearUnless(isId(exemplar.getSpanId(), 8), exemplar, "span_id");
                 clearUnless(exemplar.getTimeUnixNano() >= 0, exemplar, "time_unix_nano");
             }
-            default -> {}
+            default -> {
+            }
         }
         return message;
     }

@@ -21,9 +21,11 @@ import java.util.random.RandomGenerator;
 /// or repairs.
 public final class DrawnOtlp {
     private static final List<String> TEXTS = List.of(
-            "", "a", "GET", "true", "17", "-0.5", "null", "[]", "{\"a\":1}", "naïve ☃", "😀\uD83D\uDE80", "\"\\/\b\f\n\r\t\u0000\u001f\u007f");
+            "", "a", "GET", "true", "17", "-0.5", "null", "[]", "{\"a\":1}", "naïve ☃", "😀\uD83D\uDE80",
+            "\"\\/\b\f\n\r\t\u0000\u001f\u007f");
     private static final List<String> KEYS = List.of(
-            "a", "a", "a#2", "a#3", "a#x", "b", "b#", "#", "#2", "$bytes", "$kv", "$", "é", "\uD83D\uDE80", "\uffee", "service.name", "service.name", "");
+            "a", "a", "a#2", "a#3", "a#x", "b", "b#", "#", "#2", "$bytes", "$kv", "$", "é", "\uD83D\uDE80", "\uffee",
+            "service.name", "service.name", "");
     private static final long[] LONGS = {0, 1, -1, 42, 9007199254740993L, Long.MAX_VALUE, Long.MIN_VALUE};
     private static final double[] DOUBLES = {
         0, -0.0, 1, -1.5, 0.1, 1e23, 123456789012345678.0, 1e-7, Double.MAX_VALUE, Double.MIN_VALUE, Double.NaN,
@@ -76,7 +78,8 @@ public final class DrawnOtlp {
             switch (message) {
                 case HistogramDataPoint.Builder point -> agree(point);
                 case ExponentialHistogramDataPoint.Builder point -> agree(point);
-                default -> {}
+                default -> {
+                }
             }
         }
         return message;

@@ -173,16 +173,16 @@ class FingerprintsTest {
         assertThat(matchesAlone(Signal.LOGS, logs(log().build()))).isFalse();
         assertThat(matchesAlone(Signal.TRACES, traces(span().build()))).isTrue();
         assertThat(matchesAlone(Signal.METRICS, metrics(Metric.newBuilder()
-                        .setGauge(Gauge.newBuilder().addDataPoints(point))
-                        .build())))
+                .setGauge(Gauge.newBuilder().addDataPoints(point))
+                .build())))
                 .isTrue();
         assertThat(matchesAlone(Signal.METRICS, metrics(Metric.newBuilder()
-                        .setSum(sum.setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE))
-                        .build())))
+                .setSum(sum.setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE))
+                .build())))
                 .isTrue();
         assertThat(matchesAlone(Signal.METRICS, metrics(Metric.newBuilder()
-                        .setSum(sum.setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA))
-                        .build())))
+                .setSum(sum.setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA))
+                .build())))
                 .isFalse();
     }
 
@@ -218,10 +218,10 @@ class FingerprintsTest {
         byte[] turned = logs(other, log().build()).toByteArray();
 
         assertThat(List.of(
-                        header(one, "a", Reading.KEY, 0).partLow(0),
-                        header(one, "a", Reading.KEY, 1).partLow(0),
-                        header(two, "a", Reading.KEY, 0).partLow(0),
-                        header(turned, "a", Reading.KEY, 0).partLow(0)))
+                header(one, "a", Reading.KEY, 0).partLow(0),
+                header(one, "a", Reading.KEY, 1).partLow(0),
+                header(two, "a", Reading.KEY, 0).partLow(0),
+                header(turned, "a", Reading.KEY, 0).partLow(0)))
                 .doesNotHaveDuplicates();
         assertThat(header(two, "a", Reading.KEY, 0).partLow(0))
                 .isEqualTo(header(two, "a", Reading.KEY, 0).partLow(0));
@@ -235,12 +235,12 @@ class FingerprintsTest {
         assertThat(changesEverything(Signal.LOGS, logs(log().addAttributes(entry("a", "b")).build())))
                 .isGreaterThan(15);
         assertThat(changesEverything(
-                        Signal.TRACES,
-                        traces(span().addAttributes(entry("a", "b"))
-                                .setStatus(Status.getDefaultInstance())
-                                .addEvents(Span.Event.newBuilder().addAttributes(entry("a", "b")))
-                                .addLinks(Span.Link.newBuilder().addAttributes(entry("a", "b")))
-                                .build())))
+                Signal.TRACES,
+                traces(span().addAttributes(entry("a", "b"))
+                        .setStatus(Status.getDefaultInstance())
+                        .addEvents(Span.Event.newBuilder().addAttributes(entry("a", "b")))
+                        .addLinks(Span.Link.newBuilder().addAttributes(entry("a", "b")))
+                        .build())))
                 .isGreaterThan(25);
         for (Metric metric : List.of(
                 Metric.newBuilder()
@@ -274,7 +274,8 @@ class FingerprintsTest {
                                 .addDataPoints(SummaryDataPoint.newBuilder()
                                         .setTimeUnixNano(TIME)
                                         .setFlags(3)
-                                        .addQuantileValues(SummaryDataPoint.ValueAtQuantile.newBuilder().setQuantile(1))))
+                                        .addQuantileValues(
+                                                SummaryDataPoint.ValueAtQuantile.newBuilder().setQuantile(1))))
                         .build())) {
             assertThat(changesEverything(Signal.METRICS, metrics(metric))).isGreaterThan(15);
         }

@@ -295,10 +295,12 @@ class LinearTimeTest {
     @Test
     void oneLineWithManyMembers() throws Exception {
         for (String member : List.of(
-                "\"time\":\"1\",", "\"level\":\"x\",", "\"log\":{\"level\":{}},", "\"record\":{\"level\":{\"name\":\"x\"}},")) {
+                "\"time\":\"1\",", "\"level\":\"x\",", "\"log\":{\"level\":{}},",
+                "\"record\":{\"level\":{\"name\":\"x\"}},")) {
             assertLinear(count -> readingLines('{' + member.repeat(count / 2) + "\"a\":1}"));
         }
-        assertLinear(count -> readingLines("{\"record\":" + "{\"level\":".repeat(60) + '"' + "x".repeat(10 * count) + '"'
-                + "}".repeat(61)));
+        assertLinear(
+                count -> readingLines("{\"record\":" + "{\"level\":".repeat(60) + '"' + "x".repeat(10 * count) + '"'
+                        + "}".repeat(61)));
     }
 }

@@ -74,7 +74,8 @@ class MendedRowsTest {
         assertAllKept(reading, MendReason.BUCKETS_INVALID, 7);
         List<Map<String, @Nullable Object>> rows = reading.rows();
         assertThat(rows).extracting(row -> row.get("count")).containsExactly(7L, 3L, 0L, 6L, 6L, 3L, 0L);
-        assertThat(rows.get(0)).containsEntry("bucket_counts", List.of(1L, 2L)).containsEntry("explicit_bounds", List.of(0.5));
+        assertThat(rows.get(0)).containsEntry("bucket_counts", List.of(1L, 2L)).containsEntry("explicit_bounds",
+                List.of(0.5));
         assertThat(rows.get(1)).containsEntry("explicit_bounds", List.of(0.5, 0.7));
         assertThat(rows.get(2)).containsEntry("bucket_counts", List.of());
         assertThat(rows.get(3)).containsEntry("explicit_bounds", List.of(9.0, 8.0));
@@ -117,7 +118,8 @@ class MendedRowsTest {
 
         assertAllKept(reading, MendReason.BUCKETS_INVALID, 2);
         assertThat(reading.rows()).extracting(row -> row.get("count")).containsExactly(9L, 6L, 0L);
-        assertThat(reading.rows().getFirst()).containsEntry("positive", List.of(2L, 3L)).containsEntry("zero_count", 1L);
+        assertThat(reading.rows().getFirst()).containsEntry("positive", List.of(2L, 3L)).containsEntry("zero_count",
+                1L);
     }
 
     private static NumberDataPoint.Builder point(long start) {
@@ -149,14 +151,16 @@ class MendedRowsTest {
                 .read(metrics(Metric.newBuilder().setName("g").setGauge(gauge).build()));
 
         assertAllKept(reading, MendReason.TIME_OUT_OF_RANGE, 3);
-        assertThat(reading.rows()).extracting(row -> row.get("start_time")).containsExactly(null, null, TIME - DAY, null);
+        assertThat(reading.rows()).extracting(row -> row.get("start_time")).containsExactly(null, null, TIME - DAY,
+                null);
         assertThat(reading.rows()).extracting(row -> row.get("time")).containsOnly(TIME);
         assertThat(reading.result.notice()).isEqualTo("times out of range were cleared in 3 rows");
     }
 
     @Test
     void aPointWhoseOwnTimeIsOutOfRangeIsRejected() throws Exception {
-        Gauge.Builder gauge = Gauge.newBuilder().addDataPoints(point(TIME).setTimeUnixNano(GO_ZERO)).addDataPoints(point(0));
+        Gauge.Builder gauge =
+                Gauge.newBuilder().addDataPoints(point(TIME).setTimeUnixNano(GO_ZERO)).addDataPoints(point(0));
         Reading reading = new Reading(Signal.METRICS)
                 .read(metrics(Metric.newBuilder().setName("g").setGauge(gauge).build()));
 
@@ -242,12 +246,14 @@ class MendedRowsTest {
 
     @Test
     void theNoticeNamesWhatWasLostWithItsCounts() throws Exception {
-        ReaderLimits limits = new ReaderLimits(2, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        ReaderLimits limits =
+                new ReaderLimits(2, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
         Reading reading = new Reading(Signal.TRACES, limits)
                 .read(traces(
                         span().addAttributes(entry("a", "longer than the limit")).build(),
                         span().addAttributes(entry("", "x")).setEndTimeUnixNano(-1).build(),
-                        span().addAttributes(entry("a", "1")).addAttributes(entry("b", "2")).addAttributes(entry("c", "3")).build(),
+                        span().addAttributes(entry("a", "1")).addAttributes(entry("b", "2"))
+                                .addAttributes(entry("c", "3")).build(),
                         span().clearSpanId().build()));
 
         assertThat(reading.result.notice())
@@ -273,7 +279,8 @@ class MendedRowsTest {
         Reading points = new Reading(Signal.METRICS, strict)
                 .read(metrics(Metric.newBuilder().setName("g").setGauge(gauge).build()));
         Reading spans = new Reading(Signal.TRACES, strict)
-                .read(traces(span().addAttributes(entry("a", "1")).addAttributes(entry("b", "2")).addAttributes(entry("c", "3")).build()));
+                .read(traces(span().addAttributes(entry("a", "1")).addAttributes(entry("b", "2"))
+                        .addAttributes(entry("c", "3")).build()));
 
         assertAllKept(points, MendReason.TRUNCATED, 0);
         assertThat(points.rows()).extracting(row -> ((Map<?, ?>) row.get("attributes")).size()).containsOnly(3);

@@ -17,7 +17,8 @@ import java.util.random.RandomGenerator;
 /// Random OTLP messages, and their JSON as defined by the specification, based on protobuf's descriptors.
 public final class OtlpJson {
     private static final List<String> STRINGS =
-            List.of("", "a", "service.name", "naïve ☃", "😀 \uD83D\uDE80", "\"\\/\b\f\n\r\t\u0000\u001f", "x".repeat(300));
+            List.of("", "a", "service.name", "naïve ☃", "😀 \uD83D\uDE80", "\"\\/\b\f\n\r\t\u0000\u001f",
+                    "x".repeat(300));
     private static final long[] LONGS = {0, 1, -1, 9007199254740993L, Long.MAX_VALUE, Long.MIN_VALUE, 1_700_000_000L};
     private static final double[] DOUBLES = {
         0, -0.0, 1, -1.5, 0.1, 1e308, Double.MIN_VALUE, 123456789012345678.0, 1e-7, Double.NaN, Double.NEGATIVE_INFINITY
@@ -85,7 +86,8 @@ public final class OtlpJson {
             FieldDescriptor field = entry.getKey();
             out.append(comma).append(space());
             comma = ",";
-            out.append('"').append(plain || random.nextInt(4) > 0 ? field.getJsonName() : field.getName()).append('"').append(space()).append(':');
+            out.append('"').append(plain || random.nextInt(4) > 0 ? field.getJsonName() : field.getName()).append('"')
+                    .append(space()).append(':');
             if (field.isRepeated()) {
                 String separator = "[";
                 for (Object element : (List<?>) entry.getValue()) {
@@ -151,7 +153,8 @@ public final class OtlpJson {
             char c = text.charAt(i);
             if (Character.isHighSurrogate(c) && (plain || random.nextBoolean())) {
                 out.append(c).append(text.charAt(++i));
-            } else if (Character.isSurrogate(c) || c < ' ' || c == '"' || c == '\\' || (!plain && random.nextInt(8) == 0)) {
+            } else if (Character.isSurrogate(c) || c < ' ' || c == '"' || c == '\\'
+                    || (!plain && random.nextInt(8) == 0)) {
                 out.append(String.format("\\u%04x", (int) c));
             } else {
                 out.append(c);

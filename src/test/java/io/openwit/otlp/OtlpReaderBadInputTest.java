@@ -59,7 +59,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the treatment of bad content; see docs/bad-input.md.
 class OtlpReaderBadInputTest {
-    private static final ReaderLimits SMALL = new ReaderLimits(3, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
+    private static final ReaderLimits SMALL =
+            new ReaderLimits(3, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
     private static final ReaderLimits STRICT =
             new ReaderLimits(3, 10, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);
 
@@ -79,7 +80,8 @@ class OtlpReaderBadInputTest {
                 .read(traces(
                         span().setName("one").build(),
                         span().setTraceId(zeros(16)).build(),
-                        span().setTraceId(ByteString.copyFrom(new byte[] {1, 2, 3})).addEvents(Span.Event.newBuilder().setName("lost")).build(),
+                        span().setTraceId(ByteString.copyFrom(new byte[] {1, 2, 3}))
+                                .addEvents(Span.Event.newBuilder().setName("lost")).build(),
                         span().setSpanId(zeros(8)).build(),
                         span().clearSpanId().addAttributes(entry("only", "here")).build(),
                         span().setName("two").addEvents(Span.Event.newBuilder().setName("kept")).build()));
@@ -455,10 +457,12 @@ class OtlpReaderBadInputTest {
     @Test
     void aRowIsNotCutBecauseTheNextOneIsTooLarge() throws Exception {
         ReaderLimits limits = ReaderLimits.DEFAULT.halved().halved().halved().halved();
-        byte[] small = message(2, message(6, concat(message(1, new byte[] {'a'}), message(2, message(1, new byte[20_000])))));
+        byte[] small =
+                message(2, message(6, concat(message(1, new byte[] {'a'}), message(2, message(1, new byte[20_000])))));
         ByteArrayOutputStream attributes = new ByteArrayOutputStream();
         for (int i = 0; i < 220; i++) {
-            attributes.writeBytes(message(6, concat(message(1, ("key" + i).getBytes(ISO_8859_1)), message(2, message(1, new byte[1000])))));
+            attributes.writeBytes(message(6,
+                    concat(message(1, ("key" + i).getBytes(ISO_8859_1)), message(2, message(1, new byte[1000])))));
         }
 
         Reading reading = new Reading(Signal.LOGS, limits)
@@ -572,18 +576,18 @@ class OtlpReaderBadInputTest {
     @ValueSource(booleans = {false, true})
     void valuesNestTo64AndNotTo65(boolean kvlist) throws Exception {
         assertThat(new Reading(Signal.LOGS)
-                        .read(logs(log().setBody(nested(64, kvlist)).build()))
-                        .row())
+                .read(logs(log().setBody(nested(64, kvlist)).build()))
+                .row())
                 .containsEntry("body_type", kvlist ? "k" : "a");
         assertThat(new Reading(Signal.LOGS)
-                        .read(logs(log().addAttributes(entry("a", nested(64, kvlist))).build()))
-                        .rows())
+                .read(logs(log().addAttributes(entry("a", nested(64, kvlist))).build()))
+                .rows())
                 .hasSize(1);
         assertThatThrownBy(() -> new Reading(Signal.LOGS)
-                        .read(logs(log().setBody(nested(65, kvlist)).build())))
+                .read(logs(log().setBody(nested(65, kvlist)).build())))
                 .isInstanceOf(MalformedRequestException.class);
         assertThatThrownBy(() -> new Reading(Signal.LOGS)
-                        .read(logs(log().addAttributes(entry("a", nested(65, kvlist))).build())))
+                .read(logs(log().addAttributes(entry("a", nested(65, kvlist))).build())))
                 .isInstanceOf(MalformedRequestException.class);
         byte[] deep = number(1).toByteArray();
         for (int i = 0; i < 10_000; i++) {
@@ -648,7 +652,8 @@ class OtlpReaderBadInputTest {
     @Test
     void theLastMemberOfAOneofStandsAndAMetricsPointsAreMerged() throws Exception {
         byte[] name = Metric.newBuilder().setName("m").build().toByteArray();
-        byte[] gauge = Metric.newBuilder().setGauge(Gauge.newBuilder().addDataPoints(point().setAsInt(1))).build().toByteArray();
+        byte[] gauge = Metric.newBuilder().setGauge(Gauge.newBuilder().addDataPoints(point().setAsInt(1))).build()
+                .toByteArray();
         byte[] sum = sum(AggregationTemporality.AGGREGATION_TEMPORALITY_UNSPECIFIED, 2);
         byte[] more = sum(AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA, 3);
         byte[] request = message(1, message(2, message(2, concat(gauge, sum, name, more))));
@@ -677,9 +682,8 @@ class OtlpReaderBadInputTest {
                 .toByteArray());
 
         assertThat(new Reading(Signal.LOGS)
-                        .read(message(1, message(2, message(2, repeated(piece, 1000)))))
-                        .result
-                        .rows())
+                .read(message(1, message(2, message(2, repeated(piece, 1000))))).result
+                .rows())
                 .isEqualTo(1);
         // Alternating submessages are copied again each time, so the limit for copied bytes must stop this.
         byte[] inTurn = repeated(concat(piece, message(6, keyOfTwoValues())), 100_000);

@@ -479,8 +479,8 @@ class OtlpReaderTest {
         assertThat(late.fingerprints()).isEqualTo(expected.fingerprints());
         assertThat(late.rows()).isEqualTo(expected.rows());
         assertThat(new Reading(Signal.LOGS)
-                        .read(withBehindRows(usual, scope, ByteString.copyFromUtf8(longUrl)))
-                        .rows())
+                .read(withBehindRows(usual, scope, ByteString.copyFromUtf8(longUrl)))
+                .rows())
                 .hasSize(records)
                 .allMatch(row -> longUrl.equals(row.get("scope_schema_url")));
     }
@@ -558,7 +558,8 @@ class OtlpReaderTest {
 
     @Test
     void aRowThatEndsLikeASchemaUrlIsNone() throws Exception {
-        ExportLogsServiceRequest.Builder request = logs(log().build(), log().setEventName("x\u001a\u0003abc").build()).toBuilder();
+        ExportLogsServiceRequest.Builder request =
+                logs(log().build(), log().setEventName("x\u001a\u0003abc").build()).toBuilder();
         request.getResourceLogsBuilder(0).getScopeLogsBuilder(0).clearSchemaUrl();
 
         Reading reading = new Reading(Signal.LOGS).read(request.build());

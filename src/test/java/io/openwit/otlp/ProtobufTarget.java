@@ -29,8 +29,8 @@ import java.util.Optional;
 ///
 /// The first byte of an input chooses the signal, the others are the request.
 public final class ProtobufTarget {
-    /// What protobuf-java takes and we do not, by what the refusal says: it has no such limits, and takes a number whose tenth byte says that
-    /// it goes on, where it does not pass over it.
+    /// What protobuf-java takes and we do not, by what the refusal says: it has no such limits, and takes a number
+    /// whose tenth byte says that it goes on, where it does not pass over it.
     private static final List<String> OUR_LIMITS = List.of(
             "nested deeper than", "too many submessages are split", "longer than 10 bytes");
 

@@ -115,7 +115,8 @@ class RejectedRowsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "LOGS, 2", "LOGS, 9", "LOGS, 50", "TRACES, 2", "TRACES, 9", "TRACES, 50", "METRICS, 2", "METRICS, 9", "METRICS, 50"
+        "LOGS, 2", "LOGS, 9", "LOGS, 50", "TRACES, 2", "TRACES, 9", "TRACES, 50", "METRICS, 2", "METRICS, 9",
+        "METRICS, 50"
     })
     void theOthersAreAsIfTheyHadComeAlone(Signal signal, int oneIn) throws Exception {
         BitSet bad = drawn(oneIn, oneIn);
@@ -140,11 +141,14 @@ class RejectedRowsTest {
 
         byte[] body = new byte[Reading.OFFSET + sent.size() + ByteSink.SLACK_BYTES];
         sent.copyTo(body, Reading.OFFSET);
-        byte[] copy = new RejectedRows(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(), reading.result, Integer.MAX_VALUE);
+        byte[] copy = new RejectedRows(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
+                reading.result, Integer.MAX_VALUE);
 
         ByteString theirs = request(signal, bad, bad::get).toByteString();
-        assertThat(some.getParserForType().parseFrom(copy)).isEqualTo(some.getParserForType().parseFrom(theirs.concat(theirs)));
-        assertThat(new RejectedRows(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(), reading.result, 1)).as("no room").isEmpty();
+        assertThat(some.getParserForType().parseFrom(copy))
+                .isEqualTo(some.getParserForType().parseFrom(theirs.concat(theirs)));
+        assertThat(new RejectedRows(ReaderLimits.DEFAULT).request(signal, body, Reading.OFFSET, sent.size(),
+                reading.result, 1)).as("no room").isEmpty();
     }
 
     /// Rows of several requests share a batch, so a rejected request must not change it.

@@ -77,7 +77,8 @@ class DamagedParquetTest {
                 bytes[bytes.length - 8 + i] = (byte) (length >>> 8 * i);
             }
             Files.write(file, bytes);
-            assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file)).hasMessageContaining("is damaged: its metadata cannot have");
+            assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file))
+                    .hasMessageContaining("is damaged: its metadata cannot have");
         }
     }
 
@@ -115,7 +116,7 @@ class DamagedParquetTest {
         assertThat(footer.metadata()).containsAllEntriesOf(METADATA);
         assertThat(footer.isMergeable(Signal.LOGS)).isFalse();
         assertThatThrownBy(() -> ParquetMerge.merge(
-                        new FileDisk(), dir.resolve("2.parquet"), Signal.LOGS, List.of(file), METADATA, () -> false))
+                new FileDisk(), dir.resolve("2.parquet"), Signal.LOGS, List.of(file), METADATA, () -> false))
                 .hasMessageContaining(file + " has other columns, or comes from another writer");
     }
 }

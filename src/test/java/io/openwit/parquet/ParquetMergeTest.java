@@ -171,7 +171,8 @@ class ParquetMergeTest {
         int[] asked = new int[1];
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                        new FileDisk(), dir.resolve("merged.parquet"), Signal.LOGS, List.of(file, file), METADATA, () -> ++asked[0] > 3))
+                new FileDisk(), dir.resolve("merged.parquet"), Signal.LOGS, List.of(file, file), METADATA,
+                () -> ++asked[0] > 3))
                 .hasMessageContaining("stopped");
 
         assertThat(asked[0]).isEqualTo(4);
@@ -192,7 +193,8 @@ class ParquetMergeTest {
 
     @Test
     void aFileWithTheEarlierIdOfBatchIdIsMergedWithNewOnes() throws Exception {
-        Path earlier = asEarlierRelease(write(dir.resolve("1.parquet"), Signal.LOGS, List.of(drawn(Signal.LOGS, 1, 20))));
+        Path earlier =
+                asEarlierRelease(write(dir.resolve("1.parquet"), Signal.LOGS, List.of(drawn(Signal.LOGS, 1, 20))));
         Path later = write(dir.resolve("2.parquet"), Signal.LOGS, List.of(drawn(Signal.LOGS, 2, 20)));
 
         Path merged = merge(Signal.LOGS, earlier, later);

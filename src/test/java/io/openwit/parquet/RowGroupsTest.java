@@ -85,7 +85,7 @@ class RowGroupsTest {
                 for (ColumnChunk chunk : group.getColumns()) {
                     ColumnMetaData column = chunk.getMeta_data();
                     pages.open(in, file, column);
-                    for (long values = 0; values < column.getNum_values(); ) {
+                    for (long values = 0; values < column.getNum_values();) {
                         PageHeader page = pages.next();
                         if (page.isSetData_page_header()) {
                             values += page.getData_page_header().getNum_values();
@@ -158,7 +158,8 @@ class RowGroupsTest {
     @Test
     void wideRowsInNestedListsGetSmallRowGroupsThatAMergeLeavesApart() throws Exception {
         Map<String, ?> event = Map.of("attributes", Map.of("exception.stacktrace", "x".repeat(100_000)));
-        Map<String, ?> span = Map.of("trace_id", "1".repeat(32), "span_id", "1".repeat(16), "events", List.of(event, event));
+        Map<String, ?> span =
+                Map.of("trace_id", "1".repeat(32), "span_id", "1".repeat(16), "events", List.of(event, event));
         Path file = write("1", Signal.TRACES, rows(Signal.TRACES, 500, _ -> span));
 
         assertThat(groups(merge(Signal.TRACES, file, file)))

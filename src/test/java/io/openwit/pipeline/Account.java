@@ -43,9 +43,9 @@ public record Account(long acknowledged, long stored, long lost, long twice, lon
         long[] twice = new long[1];
         each(storage, "select attributes['load.seq']::bigint, count(*) from " + signal.label()
                 + " where attributes['load.run'] = '" + run + "' group by 1", row -> {
-            stored.set((int) (long) row.get(0));
-            twice[0] += (long) row.get(1) > 1 ? 1 : 0;
-        });
+                    stored.set((int) (long) row.get(0));
+                    twice[0] += (long) row.get(1) > 1 ? 1 : 0;
+                });
         long count = stored.cardinality();
         BitSet lost = (BitSet) acknowledged.clone();
         lost.andNot(stored);
@@ -61,12 +61,13 @@ public record Account(long acknowledged, long stored, long lost, long twice, lon
 
     private static long holes(RunningStorage storage) throws IOException {
         Map<String, List<Long>> sequences = new TreeMap<>();
-        each(storage, "select batch_id from logs union select batch_id from traces union select batch_id from metrics", row -> {
-            String id = (String) row.get(0);
-            int dash = id.lastIndexOf('-');
-            sequences.computeIfAbsent(id.substring(0, dash), epoch -> new ArrayList<>())
-                    .add(Long.parseLong(id.substring(dash + 1)));
-        });
+        each(storage, "select batch_id from logs union select batch_id from traces union select batch_id from metrics",
+                row -> {
+                    String id = (String) row.get(0);
+                    int dash = id.lastIndexOf('-');
+                    sequences.computeIfAbsent(id.substring(0, dash), epoch -> new ArrayList<>())
+                            .add(Long.parseLong(id.substring(dash + 1)));
+                });
         long holes = 0;
         for (List<Long> of : sequences.values()) {
             holes += of.stream().mapToLong(Long::longValue).max().orElse(0) - of.size();

@@ -46,10 +46,10 @@ class BadInputTest {
         Files.writeString(
                 tokens,
                 """
-                tokens:
-                  - {id: a, sha256: %s, tenant: acme}
-                  - {id: g, sha256: %s, tenant: globex, signals: [logs]}
-                """
+                        tokens:
+                          - {id: a, sha256: %s, tenant: acme}
+                          - {id: g, sha256: %s, tenant: globex, signals: [logs]}
+                        """
                         .formatted(sha256(ACME), sha256(LOGS_ONLY)));
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");
@@ -123,10 +123,10 @@ class BadInputTest {
         byte[] plain = Otlp.logs("shop", 0, 1);
 
         assertThat(Otlp.post(node, "logs", plain, "Authorization", "Bearer " + ACME, "Content-Encoding", "gzip")
-                        .statusCode())
+                .statusCode())
                 .isEqualTo(400);
         assertThat(Otlp.post(node, "logs", plain, "Authorization", "Bearer " + ACME, "Content-Encoding", "br")
-                        .statusCode())
+                .statusCode())
                 .isEqualTo(415);
     }
 
@@ -134,12 +134,12 @@ class BadInputTest {
     void aWrongContentTypeIsRefused() throws Exception {
         for (String type : new String[] {"", "text/html", "application/grpc"}) {
             assertThat(Otlp.post(
-                                    node.url("http", "/v1/logs"),
-                                    type,
-                                    Otlp.logs("shop", 0, 1),
-                                    "Authorization",
-                                    "Bearer " + ACME)
-                            .statusCode())
+                    node.url("http", "/v1/logs"),
+                    type,
+                    Otlp.logs("shop", 0, 1),
+                    "Authorization",
+                    "Bearer " + ACME)
+                    .statusCode())
                     .isEqualTo(415);
         }
     }
@@ -163,7 +163,7 @@ class BadInputTest {
             socket.setSoTimeout(10_000);
             socket.getOutputStream()
                     .write(("POST /v1/logs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-protobuf\r\n"
-                                    + "Content-Length: 1000000\r\n\r\n")
+                            + "Content-Length: 1000000\r\n\r\n")
                             .getBytes(UTF_8));
             byte[] status = socket.getInputStream().readNBytes("HTTP/1.1 401".length());
             assertThat(new String(status, UTF_8)).isEqualTo("HTTP/1.1 401");
@@ -173,17 +173,17 @@ class BadInputTest {
     @Test
     void aForeignSignalOrTenantIsForbidden() throws Exception {
         assertThat(Otlp.post(node, "traces", Otlp.traces("shop", 0, 1), "Authorization", "Bearer " + LOGS_ONLY)
-                        .statusCode())
+                .statusCode())
                 .isEqualTo(403);
         assertThat(Otlp.post(
-                                node,
-                                "logs",
-                                Otlp.logs("shop", 0, 1),
-                                "Authorization",
-                                "Bearer " + ACME,
-                                "X-OpenWit-Tenant",
-                                "globex")
-                        .statusCode())
+                node,
+                "logs",
+                Otlp.logs("shop", 0, 1),
+                "Authorization",
+                "Bearer " + ACME,
+                "X-OpenWit-Tenant",
+                "globex")
+                .statusCode())
                 .isEqualTo(403);
     }
 

@@ -70,8 +70,8 @@ class BrowserTest {
     /// The page's own server. It takes the results, too.
     private HttpServer shop(Path script) throws IOException {
         HttpServer shop = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        shop.createContext("/", exchange ->
-                answer(exchange, "text/html", "<script type=module src=/page.js></script>".getBytes(UTF_8)));
+        shop.createContext("/", exchange -> answer(exchange, "text/html",
+                "<script type=module src=/page.js></script>".getBytes(UTF_8)));
         shop.createContext("/page.js", exchange -> answer(exchange, "text/javascript", Files.readAllBytes(script)));
         shop.createContext("/results", exchange -> {
             results.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
@@ -104,7 +104,8 @@ class BrowserTest {
         if (System.getProperty("user.name").equals("root")) {
             command.add("--no-sandbox"); // Chromium does not start as root with its sandbox
         }
-        command.add("http://127.0.0.1:" + shop.getAddress().getPort() + "/?to=" + node.url("http", "") + "&token=" + token);
+        command.add(
+                "http://127.0.0.1:" + shop.getAddress().getPort() + "/?to=" + node.url("http", "") + "&token=" + token);
         Path log = directory.resolve("chromium.log");
         Process browser = new ProcessBuilder(command)
                 .redirectErrorStream(true)

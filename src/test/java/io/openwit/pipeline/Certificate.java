@@ -26,10 +26,10 @@ public record Certificate(Path store, Path pem, Path key) {
         Path store = directory.resolve("store.p12");
         Path log = directory.resolve("keytool.log");
         Process keytool = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                        "-genkeypair", "-alias", NAME, "-keyalg", "EC", "-dname", "CN=" + NAME,
-                        "-ext", "san=ip:127.0.0.1", "-validity", "3650", "-storetype", "PKCS12",
-                        "-keystore", store.toString(), "-storepass", PASSWORD)
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-genkeypair", "-alias", NAME, "-keyalg", "EC", "-dname", "CN=" + NAME,
+                "-ext", "san=ip:127.0.0.1", "-validity", "3650", "-storetype", "PKCS12",
+                "-keystore", store.toString(), "-storepass", PASSWORD)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -42,7 +42,8 @@ public record Certificate(Path store, Path pem, Path key) {
             return new Certificate(
                     store,
                     write(directory.resolve("cert.pem"), "CERTIFICATE", keys.getCertificate(NAME).getEncoded()),
-                    write(directory.resolve("key.pem"), "PRIVATE KEY", keys.getKey(NAME, PASSWORD.toCharArray()).getEncoded()));
+                    write(directory.resolve("key.pem"), "PRIVATE KEY",
+                            keys.getKey(NAME, PASSWORD.toCharArray()).getEncoded()));
         } catch (GeneralSecurityException e) {
             throw new IOException(e);
         }

@@ -66,11 +66,12 @@ class ClusterTest {
         try (Namespaces namespaces = Namespaces.create()) {
             Path said = directory.resolve("network-faults.log");
             Process program = new ProcessBuilder(List.of(
-                            "ip", "netns", "exec", namespaces.hub(),
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                            "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
-                            "--enable-native-access=ALL-UNNAMED", "-Dopenwit.nightly=true", "-cp", System.getProperty("java.class.path"),
-                            NetworkFaults.class.getName(), directory.toString(), namespaces.hub(), namespaces.far()))
+                    "ip", "netns", "exec", namespaces.hub(),
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
+                    "--enable-native-access=ALL-UNNAMED", "-Dopenwit.nightly=true", "-cp",
+                    System.getProperty("java.class.path"),
+                    NetworkFaults.class.getName(), directory.toString(), namespaces.hub(), namespaces.far()))
                     .redirectErrorStream(true)
                     .redirectOutput(said.toFile())
                     .start();

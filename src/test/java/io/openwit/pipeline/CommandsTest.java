@@ -43,7 +43,7 @@ class CommandsTest {
                     "--token", client);
             assertThat(load.code()).as(load.errors()).isZero();
             assertThat(Otlp.post(nodes.gateway(), "logs", Otlp.logs("shop", 0, 30), "Authorization", "Bearer " + client)
-                            .statusCode())
+                    .statusCode())
                     .isEqualTo(200);
             assertThat(Otlp.post(nodes.gateway(), "logs", Otlp.logs("shop", 0, 30)).statusCode()).isEqualTo(401);
 
@@ -59,7 +59,8 @@ class CommandsTest {
             assertThat(ordered.code()).as(ordered.errors()).isZero();
             assertThat(ordered.errors()).contains("warning: all values of").contains("ordered as texts");
 
-            String id = query(storage, client, "select min(batch_id) as id from logs where service_name = 'shop'").get(1);
+            String id =
+                    query(storage, client, "select min(batch_id) as id from logs where service_name = 'shop'").get(1);
             String ingest = nodes.ingest().url("admin", "").toString();
             await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
                 Ended batch = Ended.openwit(directory, "batch", id, "--url", ingest, "--token", client);

@@ -82,7 +82,7 @@ class ControlNodeTest {
 
         await().atMost(LIMIT).until(() -> !gateway.admin("/health/ready").contains(ALARM));
         assertThat(Otlp.post(gateway, "logs", Otlp.logs("shop", 0, 10), "Authorization", "Bearer " + tenantToken)
-                        .statusCode())
+                .statusCode())
                 .isEqualTo(200);
     }
 }

@@ -79,7 +79,8 @@ class DamagedNodeTest {
             await().atMost(Duration.ofSeconds(60))
                     .pollInterval(Duration.ofMillis(10))
                     .until(() -> node.errors().contains("alarm raised: wal-segment-missing"));
-            System.out.printf("faults: a live segment is deleted: alarm after %.2f s%n", (System.nanoTime() - deleted) / 1e9);
+            System.out.printf("faults: a live segment is deleted: alarm after %.2f s%n",
+                    (System.nanoTime() - deleted) / 1e9);
             assertThat(Otlp.post(node, "logs", Otlp.logs("shop", ROWS, ROWS)).statusCode()).isEqualTo(200);
 
             await().atMost(Duration.ofSeconds(60)).until(() -> node.admin("/health/ready").contains("\"wal-damaged\""));
@@ -109,7 +110,8 @@ class DamagedNodeTest {
                     Files.move(hidden, note);
                 }
                 int rows = (start + 1) * ROWS;
-                await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(archivedRows(data)).isEqualTo(rows));
+                await().atMost(Duration.ofSeconds(30))
+                        .untilAsserted(() -> assertThat(archivedRows(data)).isEqualTo(rows));
             }
             for (String lost : List.of("wal", "storage")) {
                 delete(data.resolve(lost));
@@ -120,7 +122,8 @@ class DamagedNodeTest {
 
     private static long archivedRows(Path data) throws IOException {
         AtomicLong rows = new AtomicLong();
-        new ArchiveReader(new FileDisk(), data).list(ArchiveSelection.ALL, file -> rows.addAndGet(file.rows()), _ -> {});
+        new ArchiveReader(new FileDisk(), data).list(ArchiveSelection.ALL, file -> rows.addAndGet(file.rows()),
+                _ -> {});
         return rows.get();
     }
 

@@ -100,9 +100,11 @@ class DeadLetterTest {
                 node.awaitDone("handoff", Duration.ofSeconds(20));
                 assertThat(letters(node).getLast()).startsWith(id).contains("set aside by an operator");
                 await().atMost(Duration.ofSeconds(30))
-                        .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(), out -> out.contains("FAILED"));
+                        .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(),
+                                out -> out.contains("FAILED"));
                 storage.react((batch, answers) -> answers.answer(batch));
-                assertThat(Ended.openwit(directory, "deadletter", "redrive", id, "--url", url).out()).contains("1 stored, 0 refused");
+                assertThat(Ended.openwit(directory, "deadletter", "redrive", id, "--url", url).out())
+                        .contains("1 stored, 0 refused");
             }
         }
     }
@@ -115,10 +117,13 @@ class DeadLetterTest {
             String url = node.url("admin", "").toString();
             assertThat(node.errors()).contains("alarm raised: dead-letters-damaged", note.toString());
             assertThat(letters(node).getLast()).startsWith(id).contains("is damaged");
-            assertThat(Ended.openwit(directory, "deadletter", "show", id, "--url", url).errors()).contains(note.toString());
-            assertThat(Ended.openwit(directory, "deadletter", "redrive", "--url", url).errors()).contains(id, "is not sent");
+            assertThat(Ended.openwit(directory, "deadletter", "show", id, "--url", url).errors())
+                    .contains(note.toString());
+            assertThat(Ended.openwit(directory, "deadletter", "redrive", "--url", url).errors()).contains(id,
+                    "is not sent");
             await().atMost(Duration.ofSeconds(30))
-                    .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(), out -> out.contains("FAILED"));
+                    .until(() -> Ended.openwit(directory, "batch", id, "--url", url).out(),
+                            out -> out.contains("FAILED"));
             node.kill();
         }
         Files.writeString(note, whole);

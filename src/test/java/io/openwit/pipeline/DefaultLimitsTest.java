@@ -42,7 +42,7 @@ class DefaultLimitsTest {
     private ServerServiceDefinition flight() {
         Empty empty = Empty.getDefaultInstance();
         MethodDescriptor<Empty, Empty> put = MethodDescriptor.newBuilder(
-                        ProtoUtils.marshaller(empty), ProtoUtils.marshaller(empty))
+                ProtoUtils.marshaller(empty), ProtoUtils.marshaller(empty))
                 .setFullMethodName("arrow.flight.protocol.FlightService/DoPut")
                 .setType(MethodType.BIDI_STREAMING)
                 .build();
@@ -116,7 +116,8 @@ class DefaultLimitsTest {
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + server.getPort());
         settings.put("handoff.flight.compression", compression);
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-            assertThat(Otlp.post(node.url("http", "/v1/logs"), "application/json", incompressible().getBytes(UTF_8)).statusCode()).isEqualTo(200);
+            assertThat(Otlp.post(node.url("http", "/v1/logs"), "application/json", incompressible().getBytes(UTF_8))
+                    .statusCode()).isEqualTo(200);
 
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> rows.values().stream().mapToInt(Integer::intValue).sum() == ROWS);

@@ -22,7 +22,8 @@ class DemoTest {
     /// Starts the demo with the class path of a user. The class path of the tests would contain a Kafka broker.
     private static Process launch(Path directory, String... arguments) throws Exception {
         NodeProcess.How how = new NodeProcess.How(
-                List.of(), List.of("-Djava.io.tmpdir=" + directory), Path.of("target", "classes") + ":" + Path.of("target", "lib", "*"));
+                List.of(), List.of("-Djava.io.tmpdir=" + directory),
+                Path.of("target", "classes") + ":" + Path.of("target", "lib", "*"));
         return NodeProcess.launch(
                 how, Stream.concat(Stream.of("demo"), Stream.of(arguments)).toList(), directory.resolve("demo.err"));
     }

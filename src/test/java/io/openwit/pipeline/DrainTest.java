@@ -41,14 +41,16 @@ class DrainTest {
     void aDrainSurvivesTheRestartOfAllNodesAndNeedsNeitherControlNodeNorPostgres() throws Exception {
         try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
                 NodeProcess control = NodeProcess.start(directory, "control", settings("c1", postgres, "[]"));
-                NodeInJvm node = NodeInJvm.start(directory, "standalone", settings("n1", postgres, control.door("gossip")))) {
+                NodeInJvm node =
+                        NodeInJvm.start(directory, "standalone", settings("n1", postgres, control.door("gossip")))) {
             assertThat(post(node, 0).statusCode()).isEqualTo(200);
             await().atMost(LIMIT).until(() -> control.admin("/api/cluster").contains("\"n1\""));
 
             Ended drain = command(control, "drain", "n1");
             assertThat(drain.code()).as(drain.errors()).isZero();
             assertThat(drain.out()).contains("n1 is empty and may be stopped");
-            assertThat(command(control, "cluster").out()).containsPattern("n1 +gateway,ingest,storage,control.* drained ");
+            assertThat(command(control, "cluster").out())
+                    .containsPattern("n1 +gateway,ingest,storage,control.* drained ");
             HttpResponse<?> refused = post(node, 10);
             assertThat(refused.statusCode()).isEqualTo(503);
             assertThat(refused.headers().firstValue("Retry-After")).isPresent();
@@ -69,7 +71,8 @@ class DrainTest {
         }
     }
 
-    private void drainWithoutPostgres(RunningNode node, RunningNode control, PostgresProcess postgres) throws Exception {
+    private void drainWithoutPostgres(RunningNode node, RunningNode control, PostgresProcess postgres)
+            throws Exception {
         postgres.kill();
         assertThat(command(node, "drain").out()).contains("n1 is empty and may be stopped");
         assertThat(post(node, 20).statusCode()).isEqualTo(503);

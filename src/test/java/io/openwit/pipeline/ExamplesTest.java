@@ -43,20 +43,22 @@ class ExamplesTest {
             List<Started> exporters = List.of(first, second);
             try {
                 for (Started exporter : exporters) {
-                    await().atMost(LIMIT).until(() -> exporter.output().contains("not taken yet: ") || !exporter.process.isAlive());
+                    await().atMost(LIMIT)
+                            .until(() -> exporter.output().contains("not taken yet: ") || !exporter.process.isAlive());
                     assertThat(exporter.output()).contains("not taken yet: ");
                 }
                 nodes.ingest().startAgain();
 
                 for (Started exporter : exporters) {
                     exporter.awaitSuccess();
-                    assertThat(exporter.output()).contains("stored 2, rejected 1: time is too far from the time of arrival");
+                    assertThat(exporter.output())
+                            .contains("stored 2, rejected 1: time is too far from the time of arrival");
                 }
             } finally {
                 exporters.forEach(exporter -> exporter.process.destroyForcibly());
             }
             await().atMost(LIMIT).ignoreExceptions().untilAsserted(() -> assertThat(nodes.sql()
-                            .rows("select service_name, body, severity_text from logs order by all"))
+                    .rows("select service_name, body, severity_text from logs order by all"))
                     .extracting(row -> row.get("service_name").asText() + ": " + row.get("severity_text").asText() + " "
                             + row.get("body").asText())
                     .containsExactly(
@@ -97,7 +99,8 @@ class ExamplesTest {
             String home = System.getProperty("java.home");
             builder.environment().put("JAVA_HOME", home);
             // Maven and the exporter end before an optimising compiler would pay off.
-            builder.environment().merge("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC", (inherited, ours) -> inherited + " " + ours);
+            builder.environment().merge("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
+                    (inherited, ours) -> inherited + " " + ours);
             builder.environment().merge("PATH", home + "/bin", (path, java) -> java + ":" + path);
             process = builder.start();
         }

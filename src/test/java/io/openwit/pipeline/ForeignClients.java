@@ -30,7 +30,8 @@ public final class ForeignClients {
         Path requirements = LISTS.resolve("python/requirements.txt");
         Path environment = installed("python", List.of(requirements), List.of(
                 List.of("python3", "-m", "venv", "."),
-                List.of("bin/python", "-m", "pip", "install", "--quiet", "--no-compile", "--requirement", requirements.toString())));
+                List.of("bin/python", "-m", "pip", "install", "--quiet", "--no-compile", "--requirement",
+                        requirements.toString())));
         return environment.resolve("bin/python");
     }
 
@@ -46,7 +47,7 @@ public final class ForeignClients {
         Path wanted = LISTS.resolve("node/package.json");
         Path locked = LISTS.resolve("node/package-lock.json");
         return installed("node", List.of(wanted, locked), List.of(
-                        List.of("cp", wanted.toString(), locked.toString(), "."), NPM_CI))
+                List.of("cp", wanted.toString(), locked.toString(), "."), NPM_CI))
                 .resolve("node_modules");
     }
 
@@ -57,9 +58,9 @@ public final class ForeignClients {
         Path locked = LISTS.resolve("browser/package-lock.json");
         Path page = LISTS.resolve("browser/page.js");
         return installed("browser", List.of(wanted, locked, page), List.of(
-                        List.of("cp", wanted.toString(), locked.toString(), page.toString(), "."),
-                        NPM_CI,
-                        List.of("node_modules/.bin/esbuild", "page.js", "--bundle", "--format=esm", "--outfile=shop.js")))
+                List.of("cp", wanted.toString(), locked.toString(), page.toString(), "."),
+                NPM_CI,
+                List.of("node_modules/.bin/esbuild", "page.js", "--bundle", "--format=esm", "--outfile=shop.js")))
                 .resolve("shop.js");
     }
 
@@ -74,7 +75,7 @@ public final class ForeignClients {
         Path complete = folder.resolve("complete");
         Files.createDirectories(folder);
         try (FileChannel lock = FileChannel.open(
-                        INSTALLED.resolve(language + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                INSTALLED.resolve(language + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 var _ = lock.lock()) {
             if (!Files.exists(complete)) {
                 for (List<String> command : commands) {

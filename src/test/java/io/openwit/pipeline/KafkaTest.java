@@ -101,7 +101,8 @@ class KafkaTest {
     void partitionsThatMoveBetweenGatewaysLoseAndRepeatNothing(@TempDir Path directory) throws Exception {
         List<NodeProcess> gateways = new ArrayList<>();
         try (KafkaBroker broker = KafkaBroker.shared();
-                NodeInJvm node = NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
+                NodeInJvm node =
+                        NodeInJvm.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"));
                 KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             broker.create(TOPIC, PARTITIONS);
             try {
@@ -112,7 +113,8 @@ class KafkaTest {
                     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 }
                 // Records keep arriving while the second member starts and the group rebalances.
-                CompletableFuture<NodeProcess> second = CompletableFuture.supplyAsync(() -> gateway(directory, 2, broker, node));
+                CompletableFuture<NodeProcess> second =
+                        CompletableFuture.supplyAsync(() -> gateway(directory, 2, broker, node));
                 while (!second.isDone() || second.join().metric("openwit_kafka_partitions") < 1) {
                     sent = send(producer, sent, sent + PARTITIONS);
                     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -161,7 +163,8 @@ class KafkaTest {
         committed.forEach((partition, end) -> {
             for (long offset = 0; offset < end; offset++) {
                 long record = offset * PARTITIONS + partition;
-                assertThat(stored).as("partition %s offset %s of %s", partition, offset, end).contains("row " + record * ROWS / 2);
+                assertThat(stored).as("partition %s offset %s of %s", partition, offset, end)
+                        .contains("row " + record * ROWS / 2);
             }
         });
     }
@@ -191,40 +194,45 @@ class KafkaTest {
     private void awaitCommitted(KafkaBroker broker, int sent) {
         await().atMost(Duration.ofSeconds(90)).ignoreExceptions().until(() -> {
             Map<Integer, Long> committed = committed(broker);
-            return committed.size() == PARTITIONS && committed.values().stream().allMatch(offset -> offset == sent / PARTITIONS);
+            return committed.size() == PARTITIONS
+                    && committed.values().stream().allMatch(offset -> offset == sent / PARTITIONS);
         });
     }
 
     /// The committed offsets by partition, without partitions that have none.
     private Map<Integer, Long> committed(KafkaBroker broker) throws Exception {
         Map<Integer, Long> committed = new HashMap<>();
-        broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().forEach((partition, offset) -> {
-            if (partition.topic().equals(TOPIC)) {
-                committed.put(partition.partition(), offset.offset());
-            }
-        });
+        broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get()
+                .forEach((partition, offset) -> {
+                    if (partition.topic().equals(TOPIC)) {
+                        committed.put(partition.partition(), offset.offset());
+                    }
+                });
         return committed;
     }
 
     /// `openwit load` can send to Kafka too.
     private static void assertLoadArrives(Path directory, KafkaBroker broker, Sql sql) throws Exception {
         Ended load = Ended.openwit(
-                directory, "load", "--target", "kafka://" + broker.address(), "--rows-per-request", "10", "--rate", "500",
+                directory, "load", "--target", "kafka://" + broker.address(), "--rows-per-request", "10", "--rate",
+                "500",
                 "--duration", "2s");
         String report = load.out();
         assertThat(load.code()).as(report + load.errors()).isZero();
         Matcher acknowledged = Pattern.compile("acknowledged ([0-9,]+) ").matcher(report);
         assertThat(acknowledged.find()).as(report).isTrue();
         long rows = Long.parseLong(acknowledged.group(1).replace(",", ""));
-        await().atMost(Duration.ofSeconds(60)).until(() ->
-                sql.number("select count(*) from logs where attributes['load.run'] is not null") == rows);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> sql.number("select count(*) from logs where attributes['load.run'] is not null") == rows);
     }
 
     private static void assertStoredOnce(Sql sql, int records, String when) {
-        await().atMost(Duration.ofSeconds(60)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() ->
-                assertThat(sql.number("select count(distinct body) from logs")).isEqualTo((long) records * ROWS / 2));
+        await().atMost(Duration.ofSeconds(60)).ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> assertThat(sql.number("select count(distinct body) from logs"))
+                        .isEqualTo((long) records * ROWS / 2));
         try {
-            assertThat(sql.rows("select body, count(*) n, list(distinct batch_id) batches from logs group by 1 having n <> 2 limit 5"))
+            assertThat(sql.rows(
+                    "select body, count(*) n, list(distinct batch_id) batches from logs group by 1 having n <> 2 limit 5"))
                     .as("bodies that are stored more often, or less, than they were sent; " + when)
                     .isEqualTo(List.of());
         } catch (IOException | InterruptedException e) {

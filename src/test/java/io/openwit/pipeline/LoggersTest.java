@@ -32,9 +32,11 @@ class LoggersTest {
 
     @BeforeAll
     static void postTheLines(@TempDir Path directory) throws Exception {
-        ProcessBuilder javaScript = new ProcessBuilder(ForeignClients.node().toString(), "src/test/clients/node/log.js");
+        ProcessBuilder javaScript =
+                new ProcessBuilder(ForeignClients.node().toString(), "src/test/clients/node/log.js");
         javaScript.environment().put("NODE_PATH", ForeignClients.nodeModules().toString());
-        ProcessBuilder python = new ProcessBuilder(ForeignClients.python().toString(), "src/test/clients/python/log.py");
+        ProcessBuilder python =
+                new ProcessBuilder(ForeignClients.python().toString(), "src/test/clients/python/log.py");
         first = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         List<Path> files = List.of(run(javaScript, directory), run(python, directory));
         last = Instant.now();
@@ -71,15 +73,17 @@ class LoggersTest {
     /// @param levels the levels in ascending order, each with its number in OpenTelemetry
     /// @param attribute where SQL finds what the program passed to the logger besides the message
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            pino               | 10=1 20=5 30=9 40=13 50=17 60=21 | attributes['%s']
-            bunyan             | 10=1 20=5 30=9 40=13 50=17 60=21 | attributes['%s']
-            winston            | silly=1 debug=5 verbose=6 http=7 info=9 warn=13 error=17 | attributes['%s']
-            structlog          | debug=5 info=9 warning=13 error=17 critical=21 | attributes['%s']
-            python-json-logger | DEBUG=5 INFO=9 WARNING=13 ERROR=17 CRITICAL=21 | attributes['%s']
-            Loguru             | TRACE=1 DEBUG=5 INFO=9 SUCCESS=10 WARNING=13 ERROR=17 CRITICAL=21 | attributes['record']->'extra'->>'%s'
-            """)
-    void timeLevelMessageAndAttributesOfEachLineAreFound(String logger, String levels, String attribute) throws Exception {
+    @CsvSource(delimiter = '|',
+            textBlock = """
+                    pino               | 10=1 20=5 30=9 40=13 50=17 60=21 | attributes['%s']
+                    bunyan             | 10=1 20=5 30=9 40=13 50=17 60=21 | attributes['%s']
+                    winston            | silly=1 debug=5 verbose=6 http=7 info=9 warn=13 error=17 | attributes['%s']
+                    structlog          | debug=5 info=9 warning=13 error=17 critical=21 | attributes['%s']
+                    python-json-logger | DEBUG=5 INFO=9 WARNING=13 ERROR=17 CRITICAL=21 | attributes['%s']
+                    Loguru             | TRACE=1 DEBUG=5 INFO=9 SUCCESS=10 WARNING=13 ERROR=17 CRITICAL=21 | attributes['record']->'extra'->>'%s'
+                    """)
+    void timeLevelMessageAndAttributesOfEachLineAreFound(String logger, String levels, String attribute)
+            throws Exception {
         List<JsonNode> rows = Sql.of(node).rows("select time, severity, severity_text, "
                 + attribute.formatted("disk") + " as disk, " + attribute.formatted("free") + " as free"
                 + " from logs where body = '" + logger + ": disk is full' order by severity");

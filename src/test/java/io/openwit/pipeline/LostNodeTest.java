@@ -108,27 +108,28 @@ class LostNodeTest {
 
     private static void damageRowsOf(Path wal, int request) throws IOException {
         List<StoredBatch> batches = new ArrayList<>();
-        new WalVerifier(new FileDisk(), wal).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE), new WalVerifier.BatchReader() {
-            @Override
-            public boolean wants(StoredBatch batch) {
-                return true;
-            }
+        new WalVerifier(new FileDisk(), wal).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
+                new WalVerifier.BatchReader() {
+                    @Override
+                    public boolean wants(StoredBatch batch) {
+                        return true;
+                    }
 
-            @Override
-            public void batch(StoredBatch batch, ByteBuffer rows) {
-                batches.add(batch);
-            }
+                    @Override
+                    public void batch(StoredBatch batch, ByteBuffer rows) {
+                        batches.add(batch);
+                    }
 
-            @Override
-            public boolean enough() {
-                return false;
-            }
+                    @Override
+                    public boolean enough() {
+                        return false;
+                    }
 
-            @Override
-            public void damaged(Damage damage) {
-                throw new AssertionError(damage);
-            }
-        });
+                    @Override
+                    public void damaged(Damage damage) {
+                        throw new AssertionError(damage);
+                    }
+                });
         Path segment = wal.resolve(batches.get(request).file());
         byte[] bytes = Files.readAllBytes(segment);
         bytes[Math.toIntExact(batches.get(request).offset()) + 1_000] ^= 4;

@@ -87,7 +87,8 @@ class MicrometerTest {
 
     private void recordForSomeSteps(CompositeMeterRegistry registry) throws InterruptedException {
         Timer timer = Timer.builder("requests").publishPercentileHistogram().register(registry);
-        DistributionSummary sizes = DistributionSummary.builder("sizes").publishPercentiles(0.5, 0.99).register(registry);
+        DistributionSummary sizes =
+                DistributionSummary.builder("sizes").publishPercentiles(0.5, 0.99).register(registry);
         Counter counter = registry.counter("orders", "shop", "north");
         registry.gauge("queue", requests);
         List<Thread> threads = new ArrayList<>();
@@ -116,10 +117,11 @@ class MicrometerTest {
                 points.add(point(metric.getName(), point.getTimeUnixNano(), point.getAsDouble(), List.of()));
             }
             for (HistogramDataPoint point : metric.getHistogram().getDataPointsList()) {
-                points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(), point.getBucketCountsList()));
+                points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(),
+                        point.getBucketCountsList()));
             }
-            metric.getSummary().getDataPointsList().stream().filter(summaries::add).forEach(point ->
-                    points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(), List.of())));
+            metric.getSummary().getDataPointsList().stream().filter(summaries::add).forEach(
+                    point -> points.add(point(metric.getName(), point.getTimeUnixNano(), point.getCount(), List.of())));
         }
         return points;
     }
@@ -130,7 +132,8 @@ class MicrometerTest {
                 + " bucket_counts from metrics")) {
             List<Long> buckets = new ArrayList<>();
             row.get("bucket_counts").forEach(count -> buckets.add(count.asLong()));
-            points.add(point(row.get("name").asText(), row.get("nanos").asLong(), row.get("number").asDouble(), buckets));
+            points.add(
+                    point(row.get("name").asText(), row.get("nanos").asLong(), row.get("number").asDouble(), buckets));
         }
         return points;
     }

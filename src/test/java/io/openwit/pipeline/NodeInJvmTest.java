@@ -38,7 +38,8 @@ class NodeInJvmTest {
             }
             assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain(data.toString());
             assertThat(openFiles()).noneMatch(file -> file.startsWith(data));
-            await().atMost(Duration.ofSeconds(10)).pollInSameThread().untilAsserted(() -> assertThat(threadsBesides(before)).isEmpty());
+            await().atMost(Duration.ofSeconds(10)).pollInSameThread()
+                    .untilAsserted(() -> assertThat(threadsBesides(before)).isEmpty());
         }
     }
 
@@ -46,7 +47,8 @@ class NodeInJvmTest {
         assertThat(Otlp.post(node, "logs", Otlp.logs("shop", first, 10)).statusCode()).isEqualTo(200);
         node.awaitDone("handoff", Duration.ofMinutes(1));
         Ended query = Ended.openwit(
-                directory, "query", "--url", node.url("admin", "").toString(), "--format", "csv", "select count(*) n from logs");
+                directory, "query", "--url", node.url("admin", "").toString(), "--format", "csv",
+                "select count(*) n from logs");
         assertThat(query.out().lines()).as(query.errors()).containsExactly("n", Integer.toString(first + 10));
     }
 

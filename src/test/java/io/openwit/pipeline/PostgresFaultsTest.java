@@ -74,7 +74,8 @@ class PostgresFaultsTest {
                 settings.put("node.data_dir", directory.resolve("elsewhere").toString());
                 try (NodeInJvm successor = NodeInJvm.start(directory, "standalone", settings)) {
                     assertThat(Otlp.post(successor, "logs", Otlp.logs("shop", 0, 1)).statusCode()).isEqualTo(200);
-                    awaitRows(postgres, known -> assertThat(known).containsAll(batches(successor)).hasSizeGreaterThan(before));
+                    awaitRows(postgres,
+                            known -> assertThat(known).containsAll(batches(successor)).hasSizeGreaterThan(before));
                     PostgresProcess.signal("CONT", node.pid());
                     await().atMost(LIMIT).until(() -> ready(node).contains("postgres-refuses-node"));
                     // Clients take their rows to the successor.
@@ -110,7 +111,8 @@ class PostgresFaultsTest {
                 longest = Math.max(longest, System.nanoTime() - began);
                 LockSupport.parkNanos(20_000_000);
             }
-            System.out.printf("Postgres %s: %d acknowledgements, the longest took %d ms%n", when, DURING_FAULT, longest / 1_000_000);
+            System.out.printf("Postgres %s: %d acknowledgements, the longest took %d ms%n", when, DURING_FAULT,
+                    longest / 1_000_000);
         }
     }
 
@@ -146,8 +148,9 @@ class PostgresFaultsTest {
     private static void makeNewer(PostgresProcess postgres) throws Exception {
         try (Connection connection = EmbeddedPostgresServerTest.connect(postgres.connectionString());
                 Statement statement = connection.createStatement()) {
-            statement.execute("insert into openwit_schema_history select 99, '99', 'from the future', type, 'V99__future.sql', 1,"
-                    + " installed_by, now(), 1, true from openwit_schema_history where version = '1'");
+            statement.execute(
+                    "insert into openwit_schema_history select 99, '99', 'from the future', type, 'V99__future.sql', 1,"
+                            + " installed_by, now(), 1, true from openwit_schema_history where version = '1'");
         }
     }
 

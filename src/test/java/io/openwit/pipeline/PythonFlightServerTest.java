@@ -26,9 +26,10 @@ class PythonFlightServerTest {
     @Test
     void oneTenantsErrorsMoveItsBatchesToTheDeadLettersAndTheWalFreesItself() throws Exception {
         Path stored = directory.resolve("stored.txt");
-        Process server = new ProcessBuilder(ForeignClients.python().toString(), SCRIPT.toString(), "careless", stored.toString())
-                .redirectError(directory.resolve("server.log").toFile())
-                .start();
+        Process server =
+                new ProcessBuilder(ForeignClients.python().toString(), SCRIPT.toString(), "careless", stored.toString())
+                        .redirectError(directory.resolve("server.log").toFile())
+                        .start();
         try {
             Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + server.inputReader(UTF_8).readLine());
@@ -43,7 +44,8 @@ class PythonFlightServerTest {
                 assertThat(rows(stored, "careless")).isZero();
                 String url = node.url("admin", "").toString();
                 List<String> letters = openwit("deadletter", "ls", "--url", url).out().lines().skip(1).toList();
-                assertThat(letters).isNotEmpty().allMatch(line -> line.contains("careless") && line.contains("no table for careless"));
+                assertThat(letters).isNotEmpty()
+                        .allMatch(line -> line.contains("careless") && line.contains("no table for careless"));
                 String id = letters.getFirst().split(" ")[0];
                 await().atMost(Duration.ofSeconds(30))
                         .until(() -> openwit("batch", id, "--url", url).out(), out -> out.contains("FAILED"));

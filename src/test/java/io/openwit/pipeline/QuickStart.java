@@ -43,7 +43,7 @@ final class QuickStart {
         if (how == null) {
             Files.createDirectories(DIRECTORY);
             try (FileChannel lock = FileChannel.open(
-                            DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                    DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                     var _ = lock.lock()) {
                 how = underLock();
             }
@@ -59,7 +59,8 @@ final class QuickStart {
                 .toList();
         Path own = DIRECTORY.resolve("classes.jar");
         Path archive = DIRECTORY.resolve("classes.aot");
-        Path engine = entries.stream().filter(entry -> entry.getFileName().toString().startsWith("duckdb_jdbc")).findFirst().orElseThrow();
+        Path engine = entries.stream().filter(entry -> entry.getFileName().toString().startsWith("duckdb_jdbc"))
+                .findFirst().orElseThrow();
         Path bareEngine = DIRECTORY.resolve("engine.jar");
         String jars = Stream.concat(Stream.of(own), entries.stream().filter(Files::isRegularFile))
                 .map(jar -> jar.equals(engine) ? bareEngine : jar)
@@ -89,8 +90,8 @@ final class QuickStart {
         return new NodeProcess.How(List.of(), flags, jars);
     }
 
-    /// Copies the driver's jar without its libraries, and puts that for this machine beside the copy. The driver looks there
-    /// if its jar has none.
+    /// Copies the driver's jar without its libraries, and puts that for this machine beside the copy. The driver looks
+    /// there if its jar has none.
     private static void separateLibrary(Path engine, Path bare) throws IOException {
         String own = LIBRARY + "linux_" + System.getProperty("os.arch").replace("aarch64", "arm64");
         try (ZipFile in = new ZipFile(engine.toFile());
@@ -110,7 +111,8 @@ final class QuickStart {
         Path made = archive.resolveSibling("made.aot");
         Path log = archive.resolveSibling("training.log");
         Path data = Files.createTempDirectory(DIRECTORY, "nodes");
-        List<String> command = new NodeProcess.How(List.of(), List.of("-XX:AOTCacheOutput=" + made), jars).java(Training.class);
+        List<String> command =
+                new NodeProcess.How(List.of(), List.of("-XX:AOTCacheOutput=" + made), jars).java(Training.class);
         command.add(data.toString());
         Shape.common(data, "n1").forEach((key, value) -> command.add(key + "=" + value));
         Process training = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();

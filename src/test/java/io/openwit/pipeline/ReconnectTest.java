@@ -23,7 +23,8 @@ class ReconnectTest {
 
     @Test
     void noClientIsTurnedAwayWhileTheNodeIsBusy(@TempDir Path directory) throws Exception {
-        try (NodeProcess node = NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
+        try (NodeProcess node =
+                NodeProcess.start(directory, "standalone", Shape.common(directory.resolve("data"), "n1"))) {
             List<Socket> clients = new ArrayList<>();
             signal(node, "STOP");
             try {

@@ -64,7 +64,8 @@ class RefusedInputTest {
                 await().atMost(LIMIT).until(() -> letters(node).size() == 1 + 3);
                 node.kill();
             }
-            settings.put("ingestion.kafka.topics", "[{pattern: orders, signal: logs, tenant: acme, format: otlp_json}]");
+            settings.put("ingestion.kafka.topics",
+                    "[{pattern: orders, signal: logs, tenant: acme, format: otlp_json}]");
             settings.put("validation.time.max_past", "3650d");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 Path kept = copy(Path.of(settings.get("node.data_dir"), "deadletter"), directory.resolve("kept"));
@@ -82,7 +83,8 @@ class RefusedInputTest {
                 await().atMost(LIMIT)
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(bodies(node))
-                                .containsExactly("in a record", "in a request", "in json", "the last", "the last", "the last"));
+                                .containsExactly("in a record", "in a request", "in json", "the last", "the last",
+                                        "the last"));
             }
         }
     }
@@ -91,13 +93,17 @@ class RefusedInputTest {
         List<String> letters = letters(node);
         String rows = only(letters, "orders/0 offset 1: time is too far");
         String record = only(letters, "orders/0 offset 0: not an OTLP request");
-        assertThat(List.of(rows, record)).allMatch(line -> line.startsWith("records-") && line.contains(" acme ") && line.contains(" logs "));
+        assertThat(List.of(rows, record))
+                .allMatch(line -> line.startsWith("records-") && line.contains(" acme ") && line.contains(" logs "));
         assertThat(only(letters, "http: time is too far")).startsWith("rows-").contains(" default ", " logs ", " 1 ");
-        assertThat(deadletter(node, "show", rows.split(" ")[0]).out()).contains("\"otlp\":{\"resourceLogs\":", "in a record");
-        assertThat(deadletter(node, "show", record.split(" ")[0]).out()).contains("\"key\":null", "\\\"stringValue\\\":\\\"in json");
+        assertThat(deadletter(node, "show", rows.split(" ")[0]).out()).contains("\"otlp\":{\"resourceLogs\":",
+                "in a record");
+        assertThat(deadletter(node, "show", record.split(" ")[0]).out()).contains("\"key\":null",
+                "\\\"stringValue\\\":\\\"in json");
         assertThat(node.admin("/health/ready")).contains("dead-records");
         await().atMost(LIMIT).untilAsserted(() -> assertThat(node.admin("/api/sources/kafka").replaceAll("\\s", ""))
-                .contains("\"state\":\"reading\"", "\"topic\":\"orders\",\"partition\":0", "\"committed\":2,\"end\":2,\"lag\":0,\"paused_since\":null"));
+                .contains("\"state\":\"reading\"", "\"topic\":\"orders\",\"partition\":0",
+                        "\"committed\":2,\"end\":2,\"lag\":0,\"paused_since\":null"));
     }
 
     private static String only(List<String> lines, String part) {
@@ -117,7 +123,8 @@ class RefusedInputTest {
     }
 
     private static List<String> bodies(RunningNode node) throws Exception {
-        return Sql.of(node).rows("select body from logs order by body").stream().map(row -> row.get("body").asText()).toList();
+        return Sql.of(node).rows("select body from logs order by body").stream().map(row -> row.get("body").asText())
+                .toList();
     }
 
     private List<String> letters(RunningNode node) throws Exception {

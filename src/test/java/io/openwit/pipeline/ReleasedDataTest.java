@@ -31,8 +31,9 @@ class ReleasedDataTest {
                 String sql = "select count(*) as all_rows, count(distinct attributes['seq']) as different,"
                         + " max(attributes['seq']::int) as last from " + signal;
                 await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> assertThat(
-                                Sql.of(node).rows(sql).getFirst().toString())
-                        .isEqualTo("{\"all_rows\":" + ROWS + ",\"different\":" + ROWS + ",\"last\":" + (ROWS - 1) + "}"));
+                        Sql.of(node).rows(sql).getFirst().toString())
+                        .isEqualTo(
+                                "{\"all_rows\":" + ROWS + ",\"different\":" + ROWS + ",\"last\":" + (ROWS - 1) + "}"));
             }
             assertThat(Ended.openwit(directory, "deadletter", "ls", "--url", node.url("admin", "").toString()).out())
                     .contains("rows-");

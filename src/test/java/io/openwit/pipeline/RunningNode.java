@@ -56,7 +56,8 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
     /// Makes the next start use the ports of the last one.
     void keepAddresses() {
         doors.forEach((door, address) -> settings.put(
-                KEY_OF_DOOR.get(door), KEY_OF_DOOR.get(door).endsWith("_addr") ? address : Integer.toString(port(door))));
+                KEY_OF_DOOR.get(door),
+                KEY_OF_DOOR.get(door).endsWith("_addr") ? address : Integer.toString(port(door))));
     }
 
     /// HOST:PORT of a server, as in the `ready` line.
@@ -95,7 +96,8 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
                 .toList();
         return found.isEmpty()
                 ? -1
-                : found.stream().mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1))).sum();
+                : found.stream().mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                        .sum();
     }
 
     /// Waits until this follower has processed the whole WAL.

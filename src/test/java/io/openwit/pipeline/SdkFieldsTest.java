@@ -101,7 +101,8 @@ class SdkFieldsTest {
             default -> new SdkRecords(broker, protocol, compression).logs();
         };
         SpanContext parent = SpanContext.create(
-                "0102030405060708090a0b0c0d0e0f10", "0102030405060708", TraceFlags.getSampled(), TraceState.getDefault());
+                "0102030405060708090a0b0c0d0e0f10", "0102030405060708", TraceFlags.getSampled(),
+                TraceState.getDefault());
         try (SdkLoggerProvider provider = SdkLoggerProvider.builder()
                 .setResource(resource(service))
                 .addLogRecordProcessor(SimpleLogRecordProcessor.create(exporter))
@@ -123,7 +124,8 @@ class SdkFieldsTest {
             logger.logRecordBuilder()
                     .setTimestamp(EVENT.plusNanos(2))
                     .setBody(Value.of(List.of(
-                            Value.of("a"), Value.of(7), Value.of(new byte[] {1, 2}), Value.of(KeyValue.of("k", Value.of(true))))))
+                            Value.of("a"), Value.of(7), Value.of(new byte[] {1, 2}),
+                            Value.of(KeyValue.of("k", Value.of(true))))))
                     .emit();
             provider.forceFlush().join(30, SECONDS);
         }
@@ -172,7 +174,8 @@ class SdkFieldsTest {
                 TraceFlags.getSampled(),
                 TraceState.builder().put("vendor", "x1").build());
         SpanContext linked = SpanContext.create(
-                "ffeeddccbbaa99887766554433221100", "ffeeddccbbaa9988", TraceFlags.getSampled(), TraceState.getDefault());
+                "ffeeddccbbaa99887766554433221100", "ffeeddccbbaa9988", TraceFlags.getSampled(),
+                TraceState.getDefault());
         Span span;
         try (SdkTracerProvider provider = SdkTracerProvider.builder()
                 .setResource(resource(service))
@@ -271,7 +274,8 @@ class SdkFieldsTest {
         // The SDK collects a second time at its shutdown, and then includes metrics about itself. The test uses the
         // first collection.
         String mine = "from metrics where service_name = '" + service + "'";
-        List<JsonNode> rows = stored("select * " + mine + " and time = (select min(time) " + mine + ") order by name", 4);
+        List<JsonNode> rows =
+                stored("select * " + mine + " and time = (select min(time) " + mine + ") order by name", 4);
         JsonNode latency = rows.get(0);
         assertThat(latency.get("name").asText()).isEqualTo("latency");
         assertThat(latency.get("type").asText()).isEqualTo("histogram");

@@ -61,7 +61,8 @@ class SeveralEndpointsTest {
 
             settings.put("handoff.flight.endpoints", "[" + toA + ", c=grpc://127.0.0.1:" + c.port() + "]");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-                assertThat(node.errors()).contains("batches still go to an endpoint that is not configured", "b=grpc://127.0.0.1:" + portOfB);
+                assertThat(node.errors()).contains("batches still go to an endpoint that is not configured",
+                        "b=grpc://127.0.0.1:" + portOfB);
                 post(node, SECOND);
                 await().atMost(Duration.ofSeconds(30))
                         .until(() -> rows(a, SECOND).size() + rows(c, SECOND).size() == TENANTS.size());
@@ -86,7 +87,8 @@ class SeveralEndpointsTest {
     private static void awaitStored(RunningNode node, Collection<String> tenants) {
         for (String tenant : TENANTS) {
             await(tenant).atMost(Duration.ofSeconds(30))
-                    .until(() -> states(node, tenant).matches("(STORED )+"), stored -> stored == tenants.contains(tenant));
+                    .until(() -> states(node, tenant).matches("(STORED )+"),
+                            stored -> stored == tenants.contains(tenant));
         }
     }
 
@@ -110,7 +112,8 @@ class SeveralEndpointsTest {
     private Path tokens() throws Exception {
         StringBuilder tokens = new StringBuilder("tokens:\n");
         for (String tenant : TENANTS) {
-            tokens.append("  - {id: %s, sha256: %s, tenant: %s}%n".formatted(tenant, BadInputTest.sha256(tenant), tenant));
+            tokens.append(
+                    "  - {id: %s, sha256: %s, tenant: %s}%n".formatted(tenant, BadInputTest.sha256(tenant), tenant));
         }
         return Files.writeString(directory.resolve("tokens.yaml"), tokens);
     }
@@ -118,7 +121,8 @@ class SeveralEndpointsTest {
     /// Sends one row of each tenant.
     private static void post(RunningNode node, int row) throws Exception {
         for (String tenant : TENANTS) {
-            assertThat(Otlp.post(node, "logs", Otlp.logs("shop", row, 1), "Authorization", "Bearer " + tenant).statusCode())
+            assertThat(Otlp.post(node, "logs", Otlp.logs("shop", row, 1), "Authorization", "Bearer " + tenant)
+                    .statusCode())
                     .isEqualTo(200);
         }
     }

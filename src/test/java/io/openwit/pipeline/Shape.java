@@ -38,7 +38,8 @@ public enum Shape {
         all.put("metastore.postgres.connection_string", postgres.connectionString());
         try {
             List<NodeProcess> nodes =
-                    startRoles(directory, all, wayToStorage, (role, settings) -> NodeProcess.start(directory, role, settings));
+                    startRoles(directory, all, wayToStorage,
+                            (role, settings) -> NodeProcess.start(directory, role, settings));
             return new Deployment(nodes.get(0), nodes.get(1), nodes.get(2), postgres);
         } catch (IOException | RuntimeException e) {
             postgres.close();
@@ -57,7 +58,8 @@ public enum Shape {
 
             Map<String, String> ingest = withoutPostgres(directory.resolve("ingest"), "n1");
             ingest.putAll(extra);
-            ingest.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + wayToStorage.to(nodes.getFirst().port("flight")));
+            ingest.put("handoff.flight.endpoint",
+                    "grpc://127.0.0.1:" + wayToStorage.to(nodes.getFirst().port("flight")));
             ingest.computeIfAbsent("metastore.postgres.connection_string", _ -> SharedPostgres.newDatabase());
             nodes.addFirst(starter.start("ingest", ingest));
 
@@ -84,8 +86,8 @@ public enum Shape {
         int to(int port) throws IOException;
     }
 
-    /// Settings for every node of a test: free ports, its own directory, and a database of [SharedPostgres] that belongs
-    /// to that directory.
+    /// Settings for every node of a test: free ports, its own directory, and a database of [SharedPostgres] that
+    /// belongs to that directory.
     public static Map<String, String> common(Path dataDirectory, String nodeId) {
         Map<String, String> settings = withoutPostgres(dataDirectory, nodeId);
         settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(dataDirectory));
@@ -116,7 +118,8 @@ public enum Shape {
 
     /// The running nodes by role. With a single process, all three are the same object.
     record Deployment(NodeProcess gateway, NodeProcess ingest, NodeProcess storage, PostgresProcess postgres)
-            implements AutoCloseable {
+            implements
+                AutoCloseable {
         Sql sql() {
             return Sql.of(storage);
         }

@@ -137,9 +137,9 @@ class SoakTest {
         Map<String, String> settings = Map.of("storage_node.sql.memory_bytes", "256MiB");
         AtomicReference<CutProxy> proxy = new AtomicReference<>();
         try (Deployment nodes = Shape.split(directory, settings, port -> {
-                    proxy.set(new CutProxy(port));
-                    return proxy.get().port();
-                });
+            proxy.set(new CutProxy(port));
+            return proxy.get().port();
+        });
                 CutProxy toStorage = proxy.get();
                 Loads loads = new Loads(new Random(seed))) {
             // Gateway and ingest node are limited by `memory.max_memory_gb`, storage by its heap, SQL memory and data
@@ -181,8 +181,8 @@ class SoakTest {
             assertThat(account.foreign()).as("never sent, seed " + seed + " in " + directory).isZero();
             assertThat(loads.counts().rowsUnacknowledged()).isZero();
             assertThat(dropped).as("duplicates dropped").isPositive();
-            assertThat(parts).allSatisfy(part ->
-                    assertThat(part.peakBytes).as("peak memory of " + part.name).isLessThan(part.ceilingBytes));
+            assertThat(parts).allSatisfy(
+                    part -> assertThat(part.peakBytes).as("peak memory of " + part.name).isLessThan(part.ceilingBytes));
         }
     }
 
@@ -239,13 +239,15 @@ class SoakTest {
         table.append("  part                kills  longest stall  peak memory    ceiling%n".formatted());
         for (Part part : parts) {
             table.append("  %-18s %6d %12.1f s %8d MiB %6d MiB%n".formatted(
-                    part.name, part.kills, part.longestStall.toMillis() / 1e3, part.peakBytes / MIB, part.ceilingBytes / MIB));
+                    part.name, part.kills, part.longestStall.toMillis() / 1e3, part.peakBytes / MIB,
+                    part.ceilingBytes / MIB));
         }
         table.append("  connection from ingest node to storage cut %,d times%n".formatted(cuts));
         table.append("  rows      acknowledged %,d, stored %,d, lost %,d, stored twice %,d%n".formatted(
                 account.acknowledged(), account.stored(), account.lost(), account.twice()));
-        table.append("  repeats   requests sent twice %,d, sent again without an answer %,d; duplicates dropped %,d rows%n"
-                .formatted(counts.duplicateRequests(), counts.requestsRetried(), dropped));
+        table.append(
+                "  repeats   requests sent twice %,d, sent again without an answer %,d; duplicates dropped %,d rows%n"
+                        .formatted(counts.duplicateRequests(), counts.requestsRetried(), dropped));
         return table.toString();
     }
 

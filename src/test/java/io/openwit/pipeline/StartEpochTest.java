@@ -54,7 +54,8 @@ class StartEpochTest {
         Files.createDirectories(config.dir());
         Files.writeString(config.dir().resolve("started"), "openwit senders 1\nn1 " + ahead + "\n");
         try (RunningStorage storage = RunningStorage.start(config)) {
-            Map<String, String> settings = sendingTo(storage, Shape.withEmbeddedPostgres(directory.resolve("data"), "n1"));
+            Map<String, String> settings =
+                    sendingTo(storage, Shape.withEmbeddedPostgres(directory.resolve("data"), "n1"));
             settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, "new");

@@ -75,7 +75,8 @@ class StartTest {
         settings.put("admin.port", Integer.toString(port));
         try (NodeProcess _ = NodeProcess.launch(NodeProcess.How.plain(), directory, "gateway", settings);
                 HttpClient client = HttpClient.newHttpClient()) {
-            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/health/ready")).build();
+            HttpRequest request =
+                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/health/ready")).build();
             await().atMost(Duration.ofSeconds(60)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
                 HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
                 assertThat(answer.statusCode()).isEqualTo(503);
@@ -148,7 +149,7 @@ class StartTest {
             try {
                 HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(channel);
                 await().untilAsserted(() -> assertThat(
-                                health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
+                        health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
                         .isEqualTo(ServingStatus.SERVING));
             } finally {
                 channel.shutdownNow();
@@ -234,11 +235,11 @@ class StartTest {
     @Test
     void aMissingJvmFlagIsNamed() throws Exception {
         Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "io.openwit.cli.Main",
-                        "run")
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                "io.openwit.cli.Main",
+                "run")
                 .redirectError(directory.resolve("err").toFile())
                 .start();
 
@@ -251,7 +252,7 @@ class StartTest {
     @Test
     void theScriptSaysWhatToInstallWhereThereIsNoJdk25() throws Exception {
         ProcessBuilder without = new ProcessBuilder(
-                        "/bin/sh", Path.of("openwit").toAbsolutePath().toString(), "--help")
+                "/bin/sh", Path.of("openwit").toAbsolutePath().toString(), "--help")
                 .redirectError(directory.resolve("err2").toFile());
         without.environment().put("OPENWIT_JDK_DIRS", directory.toString());
         without.environment().remove("JAVA_HOME");
@@ -265,7 +266,8 @@ class StartTest {
     /// A directory with the tools that the start script needs, but without Java.
     private String minimalPath() throws IOException {
         Path bin = Files.createDirectory(directory.resolve("bin"));
-        for (String tool : new String[] {"sh", "dirname", "find", "ls", "sed", "grep", "head", "cat", "readlink", "uname"}) {
+        for (String tool : new String[] {"sh", "dirname", "find", "ls", "sed", "grep", "head", "cat", "readlink",
+            "uname"}) {
             for (String place : new String[] {"/bin/", "/usr/bin/"}) {
                 if (Files.exists(Path.of(place + tool)) && !Files.exists(bin.resolve(tool))) {
                     Files.createSymbolicLink(bin.resolve(tool), Path.of(place + tool));

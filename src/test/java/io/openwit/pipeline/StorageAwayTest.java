@@ -54,9 +54,10 @@ class StorageAwayTest {
     void acknowledgementsGoOnMemoryStaysFlatAndEverythingArrives(@TempDir Path directory) throws Exception {
         long seed = System.nanoTime();
         try (NodeProcess storage = NodeProcess.start(
-                        directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
+                directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
                 NodeProcess node = NodeProcess.launch(
-                        NodeProcess.How.plain().with(WHOLE_HEAP), directory, "standalone", settings(directory, storage));
+                        NodeProcess.How.plain().with(WHOLE_HEAP), directory, "standalone",
+                        settings(directory, storage));
                 Loads loads = new Loads(new Random(seed))) {
             node.awaitReady();
             LoadRun load = loads.start(LoadOptions.to(node.url("http", "").toString(), LoadOptions.Protocol.HTTP)

@@ -28,11 +28,11 @@ class TracingTest {
                 Set<String> stages = Set.of("authenticate", "decode", "batch", "append", "plan", "transfer", "store");
                 await().atMost(Duration.ofSeconds(40))
                         .ignoreExceptionsInstanceOf(IOException.class)
-                        .until(() -> names(Sql.of(observer).rows("select distinct name from traces")), names ->
-                                names.containsAll(stages));
+                        .until(() -> names(Sql.of(observer).rows("select distinct name from traces")),
+                                names -> names.containsAll(stages));
                 assertThat(Sql.of(observer)
-                                .number("select count(*) from traces where name = 'transfer' "
-                                        + "and attributes['batch_id'] like 'n1-%'"))
+                        .number("select count(*) from traces where name = 'transfer' "
+                                + "and attributes['batch_id'] like 'n1-%'"))
                         .isPositive();
             }
         }

@@ -53,7 +53,8 @@ final class Training {
     private NodeRuntime start(String role, String... more) throws Exception {
         List<String> settings = new ArrayList<>(common);
         settings.addAll(List.of(
-                "node.id=" + role, "node.data_dir=" + directory.resolve(role), "networking.gossip.listen_addr=127.0.0.1:0"));
+                "node.id=" + role, "node.data_dir=" + directory.resolve(role),
+                "networking.gossip.listen_addr=127.0.0.1:0"));
         settings.addAll(List.of(more));
         NodeRuntime node = new NodeRuntime(
                 ConfigRules.read(Optional.empty(), settings, Optional.of(role), System::getenv), ExitCode::poisoned);

@@ -49,14 +49,15 @@ final class ColumnsPage implements Page {
     @Override
     public String text() {
         PageText page = new PageText("SQL columns", "`describe`, and the classes *Columns.java")
-                .paragraph("""
-                        Each signal has one view, with one row for each log record, span or metric point.
-                        Times are in UTC. A query sees only the rows that its token may see.
+                .paragraph(
+                        """
+                                Each signal has one view, with one row for each log record, span or metric point.
+                                Times are in UTC. A query sees only the rows that its token may see.
 
-                        Values of attributes are stored as text, and an array or a map as JSON.
-                        A *type letter* keeps the original type: `s` string, `i` integer, `d` double, `b` boolean, `x` bytes, `a` array, `k` map, `n` no value.
-                        A capital letter marks a key that was repeated in its list, and is stored as `key#2`.
-                        """);
+                                Values of attributes are stored as text, and an array or a map as JSON.
+                                A *type letter* keeps the original type: `s` string, `i` integer, `d` double, `b` boolean, `x` bytes, `a` array, `k` map, `n` no value.
+                                A capital letter marks a key that was repeated in its list, and is stored as `key#2`.
+                                """);
         types.forEach((signal, columns) -> {
             Map<String, String> meanings = Schemas.meanings(signal);
             assertThat(meanings.keySet()).as("the columns with a meaning").containsExactlyElementsOf(columns.keySet());

@@ -57,13 +57,15 @@ final class CommandsPage implements Page {
 
     /// The commands that `--help` shows and that do something themselves.
     private Stream<CommandSpec> shown() {
-        return withSubcommands(root).filter(command -> command.subcommands().isEmpty() && !command.usageMessage().hidden());
+        return withSubcommands(root)
+                .filter(command -> command.subcommands().isEmpty() && !command.usageMessage().hidden());
     }
 
     private static Stream<CommandSpec> withSubcommands(CommandSpec command) {
         return Stream.concat(
                 Stream.of(command),
-                command.subcommands().values().stream().distinct().flatMap(sub -> withSubcommands(sub.getCommandSpec())));
+                command.subcommands().values().stream().distinct()
+                        .flatMap(sub -> withSubcommands(sub.getCommandSpec())));
     }
 
     private static String name(CommandSpec command) {
@@ -76,7 +78,8 @@ final class CommandsPage implements Page {
     }
 
     private static List<String> description(CommandSpec command) {
-        return Stream.concat(Stream.of(command.usageMessage().description()), Stream.of(command.usageMessage().footer()))
+        return Stream
+                .concat(Stream.of(command.usageMessage().description()), Stream.of(command.usageMessage().footer()))
                 .map(line -> line.formatted())
                 .toList();
     }
@@ -88,14 +91,16 @@ final class CommandsPage implements Page {
         Stream<String> others = arguments(command)
                 .filter(argument -> argument.isPositional() || argument.required())
                 .map(argument -> argument.required() ? form(argument) : "[" + form(argument) + "]");
-        return Stream.concat(options, others).collect(Collectors.joining(" ", "./" + command.qualifiedName() + " ", ""));
+        return Stream.concat(options, others)
+                .collect(Collectors.joining(" ", "./" + command.qualifiedName() + " ", ""));
     }
 
     private static Stream<ArgSpec> arguments(CommandSpec command) {
         return Stream.concat(
                 command.positionalParameters().stream(),
                 command.options().stream()
-                        .filter(option -> !(option.hidden() || option.inherited() || option.usageHelp() || option.versionHelp())));
+                        .filter(option -> !(option.hidden() || option.inherited() || option.usageHelp()
+                                || option.versionHelp())));
     }
 
     private static List<String> row(ArgSpec argument) {

@@ -26,21 +26,24 @@ final class ConfigurationPage implements Page {
     @Override
     public String text() {
         PageText page = new PageText("Configuration keys", "ConfigKeys.java")
-                .paragraph("""
-                        A node reads these keys from the YAML file of `--config`, and from `--set KEY=VALUE`, which overrides the file.
-                        [openwit.example.yaml](../openwit.example.yaml) is such a file, with every default.
-                        `./openwit config check FILE` finds mistakes before a start; an unknown key is a mistake.
-                        `./openwit config show --config FILE` prints every value and where it came from.
+                .paragraph(
+                        """
+                                A node reads these keys from the YAML file of `--config`, and from `--set KEY=VALUE`, which overrides the file.
+                                [openwit.example.yaml](../openwit.example.yaml) is such a file, with every default.
+                                `./openwit config check FILE` finds mistakes before a start; an unknown key is a mistake.
+                                `./openwit config show --config FILE` prints every value and where it came from.
 
-                        Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d.
-                        `${VAR}` and `${VAR:-default}` insert environment variables.
-                        A changed value needs a restart, except where it says "read again when the file changes".
-                        A running node also notices new content in tokens files, certificate files and the other files marked "read again".
-                        """);
+                                Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d.
+                                `${VAR}` and `${VAR:-default}` insert environment variables.
+                                A changed value needs a restart, except where it says "read again when the file changes".
+                                A running node also notices new content in tokens files, certificate files and the other files marked "read again".
+                                """);
         ConfigKeys.all().stream()
-                .collect(Collectors.groupingBy(key -> key.name().split("\\.")[0], LinkedHashMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(key -> key.name().split("\\.")[0], LinkedHashMap::new,
+                        Collectors.toList()))
                 .forEach((section, keys) -> page.heading(2, section)
-                        .table(List.of("key", "default", "meaning", "values"), keys.stream().map(ConfigurationPage::row)));
+                        .table(List.of("key", "default", "meaning", "values"),
+                                keys.stream().map(ConfigurationPage::row)));
         return page.toString();
     }
 
@@ -55,6 +58,7 @@ final class ConfigurationPage implements Page {
 
     /// The default as an operator would write it; empty if the key is not set, or if the default depends on the host.
     static <T> String defaultOf(ConfigKey<T> key) {
-        return key.isPattern() || key.equals(ConfigKeys.NODE_ID_KEY) ? "" : key.type().writer().apply(key.defaultValue());
+        return key.isPattern() || key.equals(ConfigKeys.NODE_ID_KEY) ? ""
+                : key.type().writer().apply(key.defaultValue());
     }
 }

@@ -14,18 +14,19 @@ import java.util.stream.Stream;
 final class ExampleConfiguration implements Page {
     private static final int WIDTH = 120;
 
-    private static final String HEAD = """
-            # The configuration of OpenWit: every key that has an effect, with its default. A node starts with this file as it is,
-            # and also with a file that has only the keys you change.
-            #
-            #   openwit config check FILE          finds mistakes before a start; an unknown key is a mistake
-            #   openwit config show --config FILE  prints every value and where it came from
-            #
-            # Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d. ${VAR} and ${VAR:-default}
-            # insert environment variables. "" means that the key is not set.
-            #
-            # In the repository, this file is generated from ConfigKeys.java.
-            """;
+    private static final String HEAD =
+            """
+                    # The configuration of OpenWit: every key that has an effect, with its default. A node starts with this file as it is,
+                    # and also with a file that has only the keys you change.
+                    #
+                    #   openwit config check FILE          finds mistakes before a start; an unknown key is a mistake
+                    #   openwit config show --config FILE  prints every value and where it came from
+                    #
+                    # Sizes are written as 4096, 64KiB, 64MiB or 1GiB, and times as 200ms, 30s, 5m, 1h or 7d. ${VAR} and ${VAR:-default}
+                    # insert environment variables. "" means that the key is not set.
+                    #
+                    # In the repository, this file is generated from ConfigKeys.java.
+                    """;
 
     @Override
     public Path path() {

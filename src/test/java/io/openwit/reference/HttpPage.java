@@ -35,33 +35,37 @@ final class HttpPage implements Page {
     @Override
     public String text() {
         PageText page = new PageText("HTTP paths and gRPC methods", "OtlpPath.java, AdminPath.java and GrpcMethod.java")
-                .paragraph("""
-                        A client sends its token as `Authorization: Bearer TOKEN`.
-                        For OTLP and `/api`, the header of `security.authentication.token_header` or a client certificate also works.
-                        An unknown path gets 404, and another method 405.
-                        """)
+                .paragraph(
+                        """
+                                A client sends its token as `Authorization: Bearer TOKEN`.
+                                For OTLP and `/api`, the header of `security.authentication.token_header` or a client certificate also works.
+                                An unknown path gets 404, and another method 405.
+                                """)
                 .heading(2, "OTLP over HTTP")
                 .paragraph("Port " + port(ConfigKeys.HTTP_PORT.name()) + ", on the roles standalone and gateway.");
         describe(page, otlp);
         page.heading(2, "The admin port")
-                .paragraph("Port " + port(ConfigKeys.ADMIN_PORT.name()) + ", on every role.\n" + """
-                        An *operator* is a client with the token of `admin.token_file`.
-                        Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.
+                .paragraph("Port " + port(ConfigKeys.ADMIN_PORT.name()) + ", on every role.\n"
+                        + """
+                                An *operator* is a client with the token of `admin.token_file`.
+                                Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.
 
-                        A path below `/api` answers 401 without a valid token.
-                        Every path answers 503 if too many requests are in flight; `/metrics` and `/health` have a limit of their own.
-                        An error has the body `{"error": "…"}`. `HEAD` works wherever `GET` does.
-                        """);
+                                A path below `/api` answers 401 without a valid token.
+                                Every path answers 503 if too many requests are in flight; `/metrics` and `/health` have a limit of their own.
+                                An error has the body `{"error": "…"}`. `HEAD` works wherever `GET` does.
+                                """);
         describe(page, admin);
         return page.heading(2, "gRPC")
                 .table(
                         List.of("method", "port", "who may call it", "what it does"),
-                        Stream.of(GrpcMethod.values()).map(method ->
-                                List.of(code(method.fullName()), port(method.portKey()), method.callers(), method.purpose())))
-                .paragraph("""
-                        An export is refused with `INVALID_ARGUMENT`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, or with `RESOURCE_EXHAUSTED` if it is too large.
-                        A client should retry after `UNAVAILABLE`, and after `RESOURCE_EXHAUSTED` with a `RetryInfo`, which a quota causes.
-                        """)
+                        Stream.of(GrpcMethod.values())
+                                .map(method -> List.of(code(method.fullName()), port(method.portKey()),
+                                        method.callers(), method.purpose())))
+                .paragraph(
+                        """
+                                An export is refused with `INVALID_ARGUMENT`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, or with `RESOURCE_EXHAUSTED` if it is too large.
+                                A client should retry after `UNAVAILABLE`, and after `RESOURCE_EXHAUSTED` with a `RetryInfo`, which a quota causes.
+                                """)
                 .toString();
     }
 
@@ -79,7 +83,8 @@ final class HttpPage implements Page {
     private static String item(String title, Function<HttpPath, String> part, HttpPath path, List<HttpPath> paths) {
         String text = part.apply(path);
         HttpPath first = paths.stream().filter(other -> part.apply(other).equals(text)).findFirst().orElseThrow();
-        String shown = first.equals(path) || text.length() <= MAX_REPEATED ? text : "As for " + code(first.path()) + ".";
+        String shown =
+                first.equals(path) || text.length() <= MAX_REPEATED ? text : "As for " + code(first.path()) + ".";
         return text.isEmpty() ? "" : "- **" + title + ":** " + shown + "\n";
     }
 

@@ -58,7 +58,8 @@ class ReferenceTest {
 
         List<String> released = Files.readAllLines(Path.of("src/test/resources/reference/names-of-50c5db9.txt"));
 
-        assertThat(released).isNotEmpty().filteredOn(name -> !present.contains(name)).as("names that are gone").isEmpty();
+        assertThat(released).isNotEmpty().filteredOn(name -> !present.contains(name)).as("names that are gone")
+                .isEmpty();
     }
 
     @Test

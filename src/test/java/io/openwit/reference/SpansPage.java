@@ -24,15 +24,17 @@ final class SpansPage implements Page {
     @Override
     public String text() {
         return new PageText("Spans", "Stage.java and SpanAttribute.java")
-                .paragraph("""
-                        A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
-                        `observability.tracing.sampling_ratio` sets the share that is sent.
-                        Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
-                        Each span is a trace of its own; the attributes relate the spans to each other.
+                .paragraph(
+                        """
+                                A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
+                                `observability.tracing.sampling_ratio` sets the share that is sent.
+                                Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
+                                Each span is a trace of its own; the attributes relate the spans to each other.
 
-                        The histogram `openwit_stage_seconds` has the durations of the same stages, also without tracing.
-                        """)
-                .table(List.of("span", "role", "what it covers", "attributes"), Stream.of(Stage.values()).map(SpansPage::row))
+                                The histogram `openwit_stage_seconds` has the durations of the same stages, also without tracing.
+                                """)
+                .table(List.of("span", "role", "what it covers", "attributes"),
+                        Stream.of(Stage.values()).map(SpansPage::row))
                 .heading(2, "Attributes")
                 .table(
                         List.of("attribute", "meaning"),

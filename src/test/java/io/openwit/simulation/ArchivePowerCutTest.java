@@ -72,7 +72,8 @@ class ArchivePowerCutTest {
             disk.watch(new SimulatedDisk.Watcher() {
                 @Override
                 public void after(Operation operation, Path path) {
-                    if (Operation.CHANGES.contains(operation) && (path.startsWith(ARCHIVE) || path.endsWith("archive.position"))) {
+                    if (Operation.CHANGES.contains(operation)
+                            && (path.startsWith(ARCHIVE) || path.endsWith("archive.position"))) {
                         cutPower();
                     }
                 }
@@ -126,7 +127,8 @@ class ArchivePowerCutTest {
             List<ArchiveDamage> damages = new ArrayList<>();
             ArchiveReader reader = new ArchiveReader(image, ARCHIVE);
             reader.list(
-                    ArchiveSelection.ALL, file -> file.batches().forEach(batch -> archived.add(batch.id())), damages::add);
+                    ArchiveSelection.ALL, file -> file.batches().forEach(batch -> archived.add(batch.id())),
+                    damages::add);
             new ArchiveVerifier(reader, ArchiveSelection.ALL, damages::add).verify(_ -> {});
             assertThat(archived).as("image %d", images).containsExactlyInAnyOrderElementsOf(accepted);
             assertThat(damages).as("image %d", images).isEmpty();

@@ -49,7 +49,8 @@ final class Audit {
                 seen.add(Delivered.of(frame, ledger, true, violations));
             }
         } catch (IOException | RuntimeException e) {
-            violations.add(new Violation(Invariant.I16_NO_POISON, "the log cannot be opened and read: " + Simulation.trace(e)));
+            violations.add(new Violation(Invariant.I16_NO_POISON,
+                    "the log cannot be opened and read: " + Simulation.trace(e)));
         }
         damages = telemetry.metrics().walCorruptGroups.get();
         alarms = telemetry.alarms().standing();
@@ -77,7 +78,8 @@ final class Audit {
     /// Whether a reported range contains the position.
     boolean located(long position) {
         boolean behindAll = seen.isEmpty() || position >= seen.getLast().end();
-        return endMissing && behindAll || located.headMap(position, true).values().stream().anyMatch(end -> position < end);
+        return endMissing && behindAll
+                || located.headMap(position, true).values().stream().anyMatch(end -> position < end);
     }
 
     /// The active alarms by name.
@@ -129,7 +131,8 @@ final class Audit {
                 wrong.add(new Violation(Invariant.I7_PREFIX, "the writer never took it up: " + batch));
             } else if (!serials.containsAll(ledger.group(group))) {
                 wrong.add(new Violation(
-                        Invariant.I7_PREFIX, "a part of the group " + ledger.group(group) + " is missing beside " + batch));
+                        Invariant.I7_PREFIX,
+                        "a part of the group " + ledger.group(group) + " is missing beside " + batch));
             }
         }
     }
@@ -146,7 +149,8 @@ final class Audit {
                     && followers.stream().allMatch(follower -> !follower.withRows() || follower.hasBatch(serial));
             if (!serials.contains(serial) && !passed) {
                 wrong.add(new Violation(
-                        Invariant.I7_PREFIX, "serial " + serial + " was acknowledged and is not in the log after a crash"));
+                        Invariant.I7_PREFIX,
+                        "serial " + serial + " was acknowledged and is not in the log after a crash"));
             }
         }
         for (long row : ledger.acknowledgedRows()) {
@@ -154,7 +158,8 @@ final class Audit {
                     && followers.stream().allMatch(follower -> !follower.withRows() || follower.hasRow(row));
             if (!rows.contains(row) && !stored) {
                 wrong.add(new Violation(
-                        Invariant.I7_PREFIX, "row " + row + " was acknowledged and is in no batch of the log after a crash"));
+                        Invariant.I7_PREFIX,
+                        "row " + row + " was acknowledged and is in no batch of the log after a crash"));
             }
         }
     }

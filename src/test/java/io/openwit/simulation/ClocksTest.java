@@ -71,12 +71,14 @@ class ClocksTest {
             Sent other = append();
             world.clocks().pass(Setup.ROW_WINDOW.toNanos() - 2 * SECOND_NANOS);
             Sent inside = Sent.of(
-                    900_000, other.tenant(), other.signal(), List.of(new Sent.Part(false, other.rows()[0])), new byte[0]);
+                    900_000, other.tenant(), other.signal(), List.of(new Sent.Part(false, other.rows()[0])),
+                    new byte[0]);
             world.ledger().send(inside);
             append(inside);
             world.clocks().pass(4 * SECOND_NANOS);
             Sent outside = Sent.of(
-                    900_001, other.tenant(), other.signal(), List.of(new Sent.Part(false, original.rows()[0])), new byte[0]);
+                    900_001, other.tenant(), other.signal(), List.of(new Sent.Part(false, original.rows()[0])),
+                    new byte[0]);
             world.ledger().send(outside);
             append(outside);
 

@@ -54,7 +54,8 @@ final class Damaging {
         Audit audit = new Audit(this.whole.afterKill(), clocks.copy(), ledger, FOLLOWER);
         violations.addAll(audit.ownViolations());
         if (audit.damaged() && !shaken) {
-            violations.add(new Violation(Invariant.I8_CORRUPTION, "damage is reported before anything is damaged: " + audit.alarms()));
+            violations.add(new Violation(Invariant.I8_CORRUPTION,
+                    "damage is reported before anything is damaged: " + audit.alarms()));
         }
         expected = audit.seen();
         List<Delivered> group = new ArrayList<>();
@@ -74,7 +75,8 @@ final class Damaging {
     /// start that this needs adds a last segment, so the ends of all other segments are below the durable position.
     private void placeFollower() {
         try (SteppedNode node = SteppedNode.open(
-                Setup.config(64), whole, clocks.copy(), random, new Telemetry(clocks, OpenTelemetry.noop()), () -> {})) {
+                Setup.config(64), whole, clocks.copy(), random, new Telemetry(clocks, OpenTelemetry.noop()),
+                () -> {})) {
             Follower follower = node.log().follower(FOLLOWER, true);
             Frame first = follower.next();
             if (first != null) {
@@ -141,7 +143,8 @@ final class Damaging {
 
     /// Returns a random offset, preferably within the data and not in the zeros after it.
     private int interesting(Path file, int size) {
-        List<Extent> here = groups.stream().filter(group -> name(group.segment()).equals(file.getFileName().toString())).toList();
+        List<Extent> here =
+                groups.stream().filter(group -> name(group.segment()).equals(file.getFileName().toString())).toList();
         if (here.isEmpty() || random.nextInt(4) == 0) {
             return random.nextInt(size);
         }
@@ -199,9 +202,11 @@ final class Damaging {
                     if (!hit) {
                         violations.add(new Violation(Invariant.I8_CORRUPTION, what + ": lost with it is " + batch));
                     } else if (!audit.damaged()) {
-                        violations.add(new Violation(Invariant.I8_CORRUPTION, what + ": lost and not counted is " + batch));
+                        violations.add(
+                                new Violation(Invariant.I8_CORRUPTION, what + ": lost and not counted is " + batch));
                     } else if (!audit.located(batch.position())) {
-                        violations.add(new Violation(Invariant.I8_CORRUPTION, what + ": lost and not located is " + batch));
+                        violations.add(
+                                new Violation(Invariant.I8_CORRUPTION, what + ": lost and not located is " + batch));
                     }
                 }
             }

@@ -45,7 +45,9 @@ class MutantsTest {
             AtomicBoolean applied = new AtomicBoolean();
             ClassTransform transform = ClassTransform.transformingMethodBodies(
                     model -> named(model, method, applied), change);
-            List<String> found = search(new MutantLoader(MutantsTest.class.getClassLoader(), "io.openwit." + where, transform), firstSeed, SEEDS);
+            List<String> found =
+                    search(new MutantLoader(MutantsTest.class.getClassLoader(), "io.openwit." + where, transform),
+                            firstSeed, SEEDS);
             assertThat(applied).as("%s has a method %s", where, method).isTrue();
             return found;
         };
@@ -59,7 +61,8 @@ class MutantsTest {
 
     /// Runs the simulation in another class loader. Its classes have the same names but are different classes.
     @SuppressWarnings("unchecked")
-    private static List<String> search(ClassLoader loader, long firstSeed, int seeds) throws ReflectiveOperationException {
+    private static List<String> search(ClassLoader loader, long firstSeed, int seeds)
+            throws ReflectiveOperationException {
         Class<?> mutation = loader.loadClass(Mutation.class.getName());
         Field none = mutation.getDeclaredField("NONE");
         Method search = loader.loadClass(Simulation.class.getName())
@@ -93,7 +96,8 @@ class MutantsTest {
         List<String> found = mutant.search(knownSeed);
         total++;
         killed += found.isEmpty() ? 0 : 1;
-        System.out.printf("mutant %s: %s%n", name, found.isEmpty() ? "lives" : found.getFirst().lines().findFirst().orElse(""));
+        System.out.printf("mutant %s: %s%n", name,
+                found.isEmpty() ? "lives" : found.getFirst().lines().findFirst().orElse(""));
     }
 
     @Test
@@ -120,16 +124,20 @@ class MutantsTest {
                 "early delete", 1,
                 inClass("wal.Keeper", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
         mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
-        mustBeSeen("no copy of the last group", 51, inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
+        mustBeSeen("no copy of the last group", 51,
+                inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
         mustBeSeen("early position", 8, inClass("handoff.Delivery", "isDone", instead(code -> code
                 .aload(0).getfield(delivery, "wasSent", ConstantDescs.CD_boolean)
                 .aload(0).getfield(delivery, "state", state)
                 .invokestatic(delivery, "isFinal", MethodTypeDesc.of(ConstantDescs.CD_boolean, state))
                 .ior().ireturn())));
-        mustBeSeen("duplicates sent", 4, inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
-        mustBeSeen("no letter", 4, inClass("handoff.Refusals", "keep", instead(code -> code.loadConstant("").areturn())));
+        mustBeSeen("duplicates sent", 4,
+                inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
+        mustBeSeen("no letter", 4,
+                inClass("handoff.Refusals", "keep", instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
-                search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1, SEEDS_WITHOUT_MISTAKE));
+                search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1,
+                        SEEDS_WITHOUT_MISTAKE));
         System.out.printf("mutants: %d of %d killed%n", killed, total);
 
         assertThat(killed).isEqualTo(total);

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/// Whatever step of `Disk.replace` fails, and whatever a power cut then loses, the file has its old content or its new one.
+/// Whatever step of `Disk.replace` fails, and whatever a power cut then loses, the file has its old content or its new
+/// one.
 class ReplacedFileTest {
     private static final Path DIRECTORY = Path.of("/simulated");
     private static final Path FILE = DIRECTORY.resolve("a");

@@ -103,7 +103,8 @@ class ReplayTest {
                 }
                 follow(world, disk, pieces, Integer.MAX_VALUE);
 
-                assertThat(new ArrayList<>(pieces.entrySet())).as("seed %d", seed).isEqualTo(new ArrayList<>(whole.entrySet()));
+                assertThat(new ArrayList<>(pieces.entrySet())).as("seed %d", seed)
+                        .isEqualTo(new ArrayList<>(whole.entrySet()));
             }
         });
         assertThat(wrong).isEmpty();

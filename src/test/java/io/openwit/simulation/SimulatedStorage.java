@@ -127,7 +127,8 @@ final class SimulatedStorage {
         }
         force();
         for (SimulatedStream<?, ?> stream : streams) {
-            while (stream.answer()) {}
+            while (stream.answer()) {
+            }
         }
     }
 
@@ -152,10 +153,12 @@ final class SimulatedStorage {
             Signal signal = Signal.ofLabel(field(metadata, "signal").orElseThrow());
             received.put(id, new Received(sealed, rows(signal, sealed), origin));
             if (!origins.add(origin)) {
-                violations.add(new Violation(Invariant.I9_DETERMINISM, id + " has the origin of another batch: " + origin));
+                violations.add(
+                        new Violation(Invariant.I9_DETERMINISM, id + " has the origin of another batch: " + origin));
             }
         } else if (!before.sealed.equals(sealed) || !before.origin.equals(origin)) {
-            violations.add(new Violation(Invariant.I9_DETERMINISM, "the bytes of " + id + " are others when it comes again"));
+            violations.add(
+                    new Violation(Invariant.I9_DETERMINISM, "the bytes of " + id + " are others when it comes again"));
         }
         field(metadata, "settled").map(BatchId::parse).ifPresent(this::checkSettled);
         long epoch = Long.parseLong(field(metadata, "sender_epoch").orElseThrow());
@@ -183,7 +186,8 @@ final class SimulatedStorage {
         for (BatchId id : received.headMap(settled, true).keySet()) {
             if (!durable.contains(id) && !refused.contains(id)) {
                 violations.add(new Violation(
-                        Invariant.I1_CONSERVATION, id + " is not stored, and all up to " + settled + " is called settled"));
+                        Invariant.I1_CONSERVATION,
+                        id + " is not stored, and all up to " + settled + " is called settled"));
             }
         }
     }

@@ -46,7 +46,8 @@ class SimulationTest {
             Simulation.quietly(() -> join(threads, lanes));
         }
         System.out.printf(
-                "simulation: %d seeds from %d in %d s%n", done.get(), first, (System.nanoTime() - began) / 1_000_000_000L);
+                "simulation: %d seeds from %d in %d s%n", done.get(), first,
+                (System.nanoTime() - began) / 1_000_000_000L);
 
         assertThat(violations).as("replay with -Dsimulation.seed=N").isEmpty();
         assertThat(done.get()).as("seeds that have run").isEqualTo(seeds);

@@ -102,7 +102,8 @@ final class WayToPostgres {
         long lag = follower.orElseThrow().lagBytes();
         if (lag > 0) {
             violations.add(new Violation(
-                    Invariant.I12_METADATA, lag + " bytes of the log have not come to a Postgres that was well for " + MOST_SECONDS + " s"));
+                    Invariant.I12_METADATA,
+                    lag + " bytes of the log have not come to a Postgres that was well for " + MOST_SECONDS + " s"));
         }
     }
 
@@ -111,24 +112,27 @@ final class WayToPostgres {
     void check(List<Delivered> log, Collection<BatchId> safe, Set<BatchId> letters, List<Violation> violations) {
         for (Delivered batch : log) {
             if (!postgres.batches().contains(batch.id()) && !isNamed(batch.position())) {
-                violations.add(new Violation(Invariant.I12_METADATA, "Postgres lacks " + batch + ", and alarms name " + named));
+                violations.add(new Violation(Invariant.I12_METADATA,
+                        "Postgres lacks " + batch + ", and alarms name " + named));
             }
         }
         for (BatchId id : postgres.settled()) {
             if (!safe.contains(id)) {
-                violations.add(new Violation(Invariant.I12_METADATA, "Postgres calls " + id + " stored, and it is not"));
+                violations
+                        .add(new Violation(Invariant.I12_METADATA, "Postgres calls " + id + " stored, and it is not"));
             }
         }
         if (!postgres.doubled().isEmpty()) {
             violations.add(new Violation(Invariant.I12_METADATA, "more than one row for " + postgres.doubled()));
         }
         if (!postgres.failed().equals(letters)) {
-            violations.add(new Violation(Invariant.I12_METADATA, "FAILED are " + postgres.failed() + ", and there are letters of " + letters));
+            violations.add(new Violation(Invariant.I12_METADATA,
+                    "FAILED are " + postgres.failed() + ", and there are letters of " + letters));
         }
     }
 
     private boolean isNamed(long position) {
-        return named.stream().map(RANGE::matcher).filter(Matcher::find).anyMatch(range ->
-                Long.parseLong(range.group(1)) <= position && position < Long.parseLong(range.group(2)));
+        return named.stream().map(RANGE::matcher).filter(Matcher::find).anyMatch(
+                range -> Long.parseLong(range.group(1)) <= position && position < Long.parseLong(range.group(2)));
     }
 }

@@ -77,7 +77,8 @@ final class WayToStorage {
         letters = Optional.of(found);
         for (Destination to : destinations.endpoints()) {
             handoffs.put(to, SteppedHandoff.open(
-                    storages.get(to).channel(), ANSWER_TIMEOUT, log, destinations, to, Setup.NODE, found, clocks, random, telemetry));
+                    storages.get(to).channel(), ANSWER_TIMEOUT, log, destinations, to, Setup.NODE, found, clocks,
+                    random, telemetry));
         }
         postgres.open(log, destinations, handoffs, found, clocks, telemetry);
     }
@@ -127,13 +128,15 @@ final class WayToStorage {
         if (lagBytes() > 0) {
             violations.add(new Violation(
                     Invariant.I1_CONSERVATION,
-                    lagBytes() + " bytes of the log have not come to a storage that was well for " + MOST_SECONDS + " s"));
+                    lagBytes() + " bytes of the log have not come to a storage that was well for " + MOST_SECONDS
+                            + " s"));
         }
     }
 
     /// The batch as one of the storages received it.
     private SimulatedStorage.Received received(BatchId id) {
-        return storages.values().stream().map(storage -> storage.received(id)).filter(Objects::nonNull).findFirst().orElseThrow();
+        return storages.values().stream().map(storage -> storage.received(id)).filter(Objects::nonNull).findFirst()
+                .orElseThrow();
     }
 
     /// The rows that are only in the WAL: they are neither stored nor in a durable dead letter.
@@ -165,7 +168,8 @@ final class WayToStorage {
                 }
                 if (batch == null || !batch.rows(ledger).equals(storage.received(id).rows())) {
                     violations.add(new Violation(
-                            Invariant.I2_INTEGRITY, id + " is stored with " + storage.received(id).rows() + ", in the log is " + batch));
+                            Invariant.I2_INTEGRITY,
+                            id + " is stored with " + storage.received(id).rows() + ", in the log is " + batch));
                 }
             }
         });
@@ -183,7 +187,8 @@ final class WayToStorage {
         for (long row : batch.rows(ledger)) {
             Long before = Sent.matchesAlone(row) ? ages.put(row, batch.age()) : null;
             if (before != null && batch.age() - before < Setup.ROW_WINDOW.toNanos()) {
-                violations.add(new Violation(Invariant.I3_UNIQUENESS, "row " + row + " is stored once more with " + batch));
+                violations.add(
+                        new Violation(Invariant.I3_UNIQUENESS, "row " + row + " is stored once more with " + batch));
             }
         }
     }

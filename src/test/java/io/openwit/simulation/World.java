@@ -263,7 +263,8 @@ final class World {
     void endIfPoisoned() {
         if (node.isPresent() && node.get().poisoned()) {
             if (poisonings != 1) {
-                violated(Invariant.I5_FAILED_SYNC, "the node was told " + poisonings + " times that its log has failed");
+                violated(Invariant.I5_FAILED_SYNC,
+                        "the node was told " + poisonings + " times that its log has failed");
             }
             Sent late = traffic.plain(1, 0);
             if (!(node.get().offer(late.batch()).outcome().orElse(null) instanceof Outcome.Unavailable)) {
@@ -349,7 +350,8 @@ final class World {
             switch (outcome) {
                 case Outcome.Accepted accepted -> acknowledged(sent, accepted);
                 case Outcome.Throttled _ -> ledger.refuse(sent);
-                case Outcome.Rejected _, Outcome.Unavailable _ -> {} // it may be in the log
+                case Outcome.Rejected _,Outcome.Unavailable _ -> {
+                } // it may be in the log
             }
         }));
         answered.forEach(waiting::remove);
@@ -363,7 +365,8 @@ final class World {
         if (accepted.duplicates() > ledger.repeated(sent)) {
             violated(
                     Invariant.I6_HONEST_DEDUP,
-                    who + " has " + ledger.repeated(sent) + " rows that the log may have, and was answered " + accepted);
+                    who + " has " + ledger.repeated(sent) + " rows that the log may have, and was answered "
+                            + accepted);
         }
         if (logFailed) {
             violated(Invariant.I5_FAILED_SYNC, who + " was acknowledged after the log had failed");

@@ -39,7 +39,7 @@ class CompressionTest {
             try (InputStream in = compression.decompress(trickle(random, compressed(compression, content)))) {
                 ByteArrayOutputStream out = new ByteArrayOutputStream();
                 byte[] buffer = new byte[1 + random.nextInt(5_000)];
-                for (int count; (count = in.read(buffer)) >= 0; ) {
+                for (int count; (count = in.read(buffer)) >= 0;) {
                     out.write(buffer, 0, count);
                 }
                 assertThat(out.toByteArray()).isEqualTo(content);
@@ -147,7 +147,7 @@ class CompressionTest {
                 bytes[random.nextInt(i % 2 == 0 ? 20 : bytes.length)] ^= (byte) (1 << random.nextInt(8));
             }
             try (InputStream in = compression.decompress(new ByteArrayInputStream(bytes))) {
-                for (long read = 0; read < 1 << 20; ) {
+                for (long read = 0; read < 1 << 20;) {
                     int count = in.read(buffer);
                     if (count < 0) {
                         break;
@@ -165,7 +165,8 @@ class CompressionTest {
     void lz4WithLinkedBlocksIsRefusedByName() {
         byte[] linked = HexFormat.of().parseHex("04224d184040c0");
 
-        assertThatThrownBy(() -> decompressed(Compression.LZ4, linked)).hasMessageContaining("lz4 with independent blocks");
+        assertThatThrownBy(() -> decompressed(Compression.LZ4, linked))
+                .hasMessageContaining("lz4 with independent blocks");
     }
 
     @Test
@@ -227,7 +228,8 @@ class CompressionTest {
         new SplittableRandom(SEED).nextBytes(content);
         System.arraycopy(content, 0, content, 200_000, 60);
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
-        packed.writeBytes(new byte[] {(byte) (200_060 & 0x7F | 0x80), (byte) (200_060 >> 7 & 0x7F | 0x80), 200_060 >> 14});
+        packed.writeBytes(
+                new byte[] {(byte) (200_060 & 0x7F | 0x80), (byte) (200_060 >> 7 & 0x7F | 0x80), 200_060 >> 14});
         // A literal with a length of three bytes, then a copy of 60 bytes with an offset of four.
         packed.writeBytes(new byte[] {(byte) (62 << 2), (byte) 199_999, (byte) (199_999 >> 8), 199_999 >> 16});
         packed.write(content, 0, 200_000);
@@ -255,9 +257,9 @@ class CompressionTest {
 
     private static void assertCorrupt(byte[] packed) {
         assertThatThrownBy(() -> {
-                    SnappyBlock block = new SnappyBlock(packed, packed.length);
-                    block.decompress(new byte[(int) block.plainBytes()], 0);
-                })
+            SnappyBlock block = new SnappyBlock(packed, packed.length);
+            block.decompress(new byte[(int) block.plainBytes()], 0);
+        })
                 .as("%d bytes", packed.length)
                 .isInstanceOf(CorruptBodyException.class);
     }

@@ -127,7 +127,8 @@ public final class DoorFixture implements AutoCloseable {
 
         @Override
         public void onEnd(ReadableSpan span) {
-            Long rows = span.getName().equals(Stage.BATCH.label()) ? span.getAttribute(AttributeKey.longKey("rows")) : null;
+            Long rows =
+                    span.getName().equals(Stage.BATCH.label()) ? span.getAttribute(AttributeKey.longKey("rows")) : null;
             if (rows != null) {
                 sealing.accept(rows.intValue());
             }

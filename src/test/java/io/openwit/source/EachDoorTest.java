@@ -75,8 +75,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sends the same bad input to every door, and expects the same result behind each. Each case has the number of its line
-/// in `docs/bad-input.md`.
+/// Sends the same bad input to every door, and expects the same result behind each. Each case has the number of its
+/// line in `docs/bad-input.md`.
 @TestInstance(Lifecycle.PER_CLASS)
 public class EachDoorTest {
     private static final String REFUSED = "refused";
@@ -120,7 +120,8 @@ public class EachDoorTest {
 
     /// @param line number in `docs/bad-input.md`
     /// @param isJson whether the body is OTLP/JSON, which gRPC does not take
-    /// @param expected [#REFUSED], [#REJECTED], [#STORED], [#NOTHING] if the request has no row, or the reason for which the row is mended
+    /// @param expected [#REFUSED], [#REJECTED], [#STORED], [#NOTHING] if the request has no row, or the reason for
+    ///     which the row is mended
     record Case(int line, Signal signal, boolean isJson, byte[] body, String expected) {
         /// The row as Arrow; null if the case is about the encoding of OTLP.
         private byte @Nullable [] arrow() throws IOException {
@@ -175,7 +176,8 @@ public class EachDoorTest {
         }
         assertThat(result(() -> isRefusedByHttp(each))).as("HTTP").isEqualTo(each.expected);
         PayloadFormat format = each.isJson ? PayloadFormat.OTLP_JSON : PayloadFormat.OTLP_PROTO;
-        assertThat(result(() -> PlayedTopic.refuses(behind, letters.resolve("" + letterDirectories++), signal, format, each.body)))
+        assertThat(result(() -> PlayedTopic.refuses(behind, letters.resolve("" + letterDirectories++), signal, format,
+                each.body)))
                 .as("Kafka")
                 .isEqualTo(each.expected);
     }
@@ -226,7 +228,8 @@ public class EachDoorTest {
             assertThat(BulkExporter.open(channel, TOKEN, "x-openwit-tenant", tenant).status().getCode())
                     .isEqualTo(Status.Code.INVALID_ARGUMENT);
         }
-        assertThatThrownBy(() -> new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)
+        assertThatThrownBy(
+                () -> new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)
                         .streamOf("otlp_logs_.x", List.of()))
                 .isInstanceOf(IllegalArgumentException.class);
     }
@@ -324,7 +327,7 @@ public class EachDoorTest {
 
     private HttpResponse<String> post(Case each, String... headers) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + http.port() + "/v1/" + each.signal.label()))
+                URI.create("http://127.0.0.1:" + http.port() + "/v1/" + each.signal.label()))
                 .header("authorization", "Bearer " + TOKEN)
                 .header("content-type", each.isJson ? "application/json" : "application/x-protobuf")
                 .POST(BodyPublishers.ofByteArray(each.body));
@@ -355,11 +358,13 @@ public class EachDoorTest {
     private static void json(List<Case> cases) {
         String time = "\"timeUnixNano\":\"" + TIME + "\"";
         cases.add(json(23, time + "," + time, REFUSED));
-        cases.add(json(24, "\"time_unix_nano\":\"" + TIME + "\",\"severityNumber\":\"SEVERITY_NUMBER_INFO\"", "observed_time"));
+        cases.add(json(24, "\"time_unix_nano\":\"" + TIME + "\",\"severityNumber\":\"SEVERITY_NUMBER_INFO\"",
+                "observed_time"));
         cases.add(json(25, "\"timeUnixNano\":" + TIME, "observed_time"));
         cases.add(json(25, time + ",\"flags\":1.5", REFUSED));
         cases.add(json(26, time + ",\"body\":{\"doubleValue\":1e999999}", REFUSED));
-        cases.add(json(27, time + ",\"observedTimeUnixNano\":" + TIME + ",\"body\":{\"stringValue\":\"\\ud800\"}", "utf8"));
+        cases.add(json(27, time + ",\"observedTimeUnixNano\":" + TIME + ",\"body\":{\"stringValue\":\"\\ud800\"}",
+                "utf8"));
         cases.add(json(28, time + ",\"body\":{\"doubleValue\":NaN}", REFUSED));
         cases.add(json(29, time + ",\"traceId\":\"xyz\"", REFUSED));
     }
@@ -435,7 +440,8 @@ public class EachDoorTest {
     }
 
     private static Case gauge(int line, NumberDataPoint.Builder point, String expected) {
-        return metric(line, Metric.newBuilder().setName("m").setGauge(Gauge.newBuilder().addDataPoints(point)), expected);
+        return metric(line, Metric.newBuilder().setName("m").setGauge(Gauge.newBuilder().addDataPoints(point)),
+                expected);
     }
 
     private static Case metric(int line, Metric.Builder metric, String expected) {

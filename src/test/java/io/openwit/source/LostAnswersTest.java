@@ -47,7 +47,8 @@ class LostAnswersTest {
             behind.virtualThreads,
             List.of());
     private final OtlpHttpServer http = new OtlpHttpServer(
-            new HttpConfig("127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1), DoorFixture.MAX_REQUEST_BYTES, List.of()),
+            new HttpConfig("127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1),
+                    DoorFixture.MAX_REQUEST_BYTES, List.of()),
             behind.gateway,
             behind.telemetry,
             behind.virtualThreads);
@@ -57,7 +58,8 @@ class LostAnswersTest {
 
     private static ExportLogsServiceRequest log() {
         ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
-        request.addResourceLogsBuilder().addScopeLogsBuilder().addLogRecords(LogRecord.newBuilder().setTimeUnixNano(DoorFixture.TIME));
+        request.addResourceLogsBuilder().addScopeLogsBuilder()
+                .addLogRecords(LogRecord.newBuilder().setTimeUnixNano(DoorFixture.TIME));
         return request.build();
     }
 
@@ -86,7 +88,8 @@ class LostAnswersTest {
     private LogsServiceGrpc.LogsServiceBlockingStub stub(ManagedChannel channel) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + DoorFixture.TOKEN);
-        return LogsServiceGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        return LogsServiceGrpc.newBlockingStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     private ManagedChannel channel() {
@@ -134,10 +137,11 @@ class LostAnswersTest {
     @Test
     void anHttpConnectionThatIsCut() throws Exception {
         try (Socket socket = new Socket("127.0.0.1", http.port())) {
-            socket.getOutputStream().write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + DoorFixture.TOKEN
+            socket.getOutputStream()
+                    .write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + DoorFixture.TOKEN
                             + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + LOG.getSerializedSize()
                             + "\r\n\r\n")
-                    .getBytes(US_ASCII));
+                            .getBytes(US_ASCII));
             LOG.writeTo(socket.getOutputStream());
             await().until(() -> !behind.batches.isEmpty());
         }

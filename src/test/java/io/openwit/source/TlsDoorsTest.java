@@ -67,7 +67,8 @@ class TlsDoorsTest {
         grpc.start();
         http = new OtlpHttpServer(
                 new HttpConfig(
-                        "127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1), DoorFixture.MAX_REQUEST_BYTES,
+                        "127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1),
+                        DoorFixture.MAX_REQUEST_BYTES,
                         List.of(), Optional.of(tls)),
                 behind.gateway,
                 behind.telemetry,
@@ -167,13 +168,13 @@ class TlsDoorsTest {
 
     private SSLSocket post(String protocol) throws IOException {
         byte[] body = DoorFixture.request(Signal.LOGS, 1);
-        SSLSocket socket = (SSLSocket)
-                client.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), http.port());
+        SSLSocket socket = (SSLSocket) client.context().getSocketFactory()
+                .createSocket(InetAddress.getLoopbackAddress(), http.port());
         socket.setSoTimeout(30_000);
         socket.setEnabledProtocols(new String[] {protocol});
         socket.getOutputStream().write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer "
-                        + DoorFixture.TOKEN + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + body.length
-                        + "\r\n\r\n")
+                + DoorFixture.TOKEN + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + body.length
+                + "\r\n\r\n")
                 .getBytes(US_ASCII));
         socket.getOutputStream().write(body);
         return socket;

@@ -101,10 +101,10 @@ final class ParquetBounds {
         ColumnDescriptor column = schema.getColumnDescription(chunk.getPath().toArray());
         reader.setRequestedSchema(List.of(column));
         ColumnReader values = new ColumnReadStoreImpl(
-                        reader.readRowGroup(group),
-                        new GroupRecordConverter(schema).getRootConverter(),
-                        schema,
-                        reader.getFileMetaData().getCreatedBy())
+                reader.readRowGroup(group),
+                new GroupRecordConverter(schema).getRootConverter(),
+                schema,
+                reader.getFileMetaData().getCreatedBy())
                 .getColumnReader(column);
         List<@Nullable Object> all = new ArrayList<>();
         for (long left = values.getTotalValueCount(); left > 0; left--) {

@@ -155,7 +155,9 @@ final class ParquetJava {
 
     /// Decompresses pages. parquet-java's own codecs need more of Hadoop.
     private static final class ZstdPages
-            implements CompressionCodecFactory, CompressionCodecFactory.BytesInputDecompressor {
+            implements
+                CompressionCodecFactory,
+                CompressionCodecFactory.BytesInputDecompressor {
         @Override
         public BytesInputCompressor getCompressor(CompressionCodecName codec) {
             throw new UnsupportedOperationException("nothing is written");

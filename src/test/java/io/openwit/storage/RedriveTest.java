@@ -29,7 +29,8 @@ class RedriveTest {
     @Test
     void aLetterThatIsSentAgainAndAgainIsStoredOnce() throws Exception {
         BatchLetter letter = new BatchLetter(
-                BatchId.parse("n1-5e0f93aa-3-1"), Optional.empty(), new TenantId("acme"), Signal.LOGS, ROWS, Instant.EPOCH, "transfer",
+                BatchId.parse("n1-5e0f93aa-3-1"), Optional.empty(), new TenantId("acme"), Signal.LOGS, ROWS,
+                Instant.EPOCH, "transfer",
                 "grpc://elsewhere:9401", "no such column", 0, 0);
         ByteBuffer[] stream = {
             ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),

@@ -54,8 +54,8 @@ class StorageInsideTest {
         for (Compression compression : Compression.values()) {
             Path home = dir.resolve(compression.name());
             try (RunningStorage storage = new RunningStorage(
-                            RunningStorage.eager(home.resolve("storage")), Optional.of(_ -> false),
-                            RunningStorage.CLOCKS);
+                    RunningStorage.eager(home.resolve("storage")), Optional.of(_ -> false),
+                    RunningStorage.CLOCKS);
                     Node node = new Node(home, storage.inside(_ -> true, compression))) {
                 for (int i = 1; i <= 20; i++) {
                     // The row `again` is a duplicate in all batches but the first, so the others are sealed again.

@@ -53,7 +53,8 @@ public class StorageNodeTest {
             assertThat(put.finish()).extracting(Status::getCode).isEqualTo(Status.Code.OK);
             assertThat(put.answered).containsExactly(id(1), id(2));
             assertThat(storage.number("select count(*) from logs")).isEqualTo(15);
-            assertThat(storage.json("select event_time, time, body, batch_id, trace_id, attributes, flags, service_name "
+            assertThat(
+                    storage.json("select event_time, time, body, batch_id, trace_id, attributes, flags, service_name "
                             + "from logs where body in ('a-2', 'b-0') order by body"))
                     .isEqualTo("[\n{\"event_time\":\"2026-01-01T00:00:00.000000002Z\",\"time\":null,\"body\":\"a-2\","
                             + "\"batch_id\":\"n1-5e0f93aa-3-1\",\"trace_id\":\"ab000000000000000000000000000002\","
@@ -119,7 +120,7 @@ public class StorageNodeTest {
         try (RunningStorage again = RunningStorage.start(RunningStorage.eager(dir))) {
             assertThat(again.number("select count(*) from logs")).isEqualTo(10);
             assertThat(again.json("select batch_id, count(*) as n, min(attributes['code']) as code from logs "
-                            + "group by 1 order by 1"))
+                    + "group by 1 order by 1"))
                     .contains("{\"batch_id\":\"n1-5e0f93aa-3-2\",\"n\":5,\"code\":\"200\"}");
         }
     }
@@ -205,9 +206,9 @@ public class StorageNodeTest {
     void aStreamEndsWithItsTokenAfterTheAnswersToWhatHasArrived() throws Exception {
         AtomicReference<String> valid = new AtomicReference<>("old");
         try (RunningStorage storage = new RunningStorage(
-                        RunningStorage.config(dir),
-                        Optional.of(token -> token.equals(valid.get())),
-                        RunningStorage.CLOCKS);
+                RunningStorage.config(dir),
+                Optional.of(token -> token.equals(valid.get())),
+                RunningStorage.CLOCKS);
                 RawPut put = new RawPut(storage.node.port(), "old").schema(Signal.LOGS)) {
             put.batch(metadata("acme", id(1), 1), SealedLogs.of("acme", 1, "a"));
             await().until(() -> put.answered.size() == 1);
@@ -221,7 +222,8 @@ public class StorageNodeTest {
 
             assertThat(put.status().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
             assertThat(storage.telemetry.audit().take()).singleElement().asString()
-                    .contains("access_refused", "\"door\":\"flight\"", "the token of this stream has expired or was removed");
+                    .contains("access_refused", "\"door\":\"flight\"",
+                            "the token of this stream has expired or was removed");
         }
     }
 }

@@ -264,7 +264,8 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
             check(bodies, visible);
             count("right answer");
         } catch (IOException | QueryFailedException e) {
-            boolean isReported = hasDamage && hasDamageAlarm() || process.alarms().containsKey(Alarm.STORAGE_WORK_SET_ASIDE.label());
+            boolean isReported =
+                    hasDamage && hasDamageAlarm() || process.alarms().containsKey(Alarm.STORAGE_WORK_SET_ASIDE.label());
             if (left == null && !hasFailed && !isReported) {
                 throw new AssertionError("a query has failed without a reason; alarms: " + process.alarms(), e);
             }

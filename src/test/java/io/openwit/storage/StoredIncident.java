@@ -34,8 +34,8 @@ import java.util.List;
 /// failing for ten minutes. Half of the rows are in Parquet, the other half are still in landing files.
 ///
 /// Each minute has for each service: a log record, a span of 10 ms (`cart`) or 200 ms (`checkout`), a point of the
-/// gauge `queue.length`, which is alternately the int 4 and the double 1.5, and a point of the counter `requests`, which
-/// grows by 60.
+/// gauge `queue.length`, which is alternately the int 4 and the double 1.5, and a point of the counter `requests`,
+/// which grows by 60.
 public final class StoredIncident {
     static final int MINUTES = 30;
     static final int MINUTES_OF_ERRORS = 10;
@@ -76,7 +76,8 @@ public final class StoredIncident {
                         .toList());
     }
 
-    public static void storeRecords(RunningStorage storage, int sequence, List<LogRecord.Builder> records) throws Exception {
+    public static void storeRecords(RunningStorage storage, int sequence, List<LogRecord.Builder> records)
+            throws Exception {
         Reading rows = new Reading(Signal.LOGS);
         rows.reader.judgeTimes(false);
         for (LogRecord.Builder record : records) {
@@ -100,7 +101,8 @@ public final class StoredIncident {
         return switch (signal) {
             case LOGS -> logs(service, LogRecord.newBuilder()
                     .setTimeUnixNano(time)
-                    .setSeverityNumber(failed ? SeverityNumber.SEVERITY_NUMBER_ERROR : SeverityNumber.SEVERITY_NUMBER_INFO)
+                    .setSeverityNumber(
+                            failed ? SeverityNumber.SEVERITY_NUMBER_ERROR : SeverityNumber.SEVERITY_NUMBER_INFO)
                     .setSeverityText(failed ? "ERROR" : "INFO")
                     .setBody(text(failed ? "payment failed" : "ok"))
                     .setTraceId(trace(ago))

@@ -77,7 +77,8 @@ class CertificatesTest {
             Files.writeString(old.certificate(), next.getCertificatePathPEM());
             pass();
             assertThat(shown(client)).as("the key does not fit yet").isEqualTo(before);
-            assertThat(telemetry.alarms().standing().get("certificate-file")).contains("door.key: the key does not belong");
+            assertThat(telemetry.alarms().standing().get("certificate-file"))
+                    .contains("door.key: the key does not belong");
 
             Files.writeString(old.key(), next.getPrivateKeyPEM());
             pass();
@@ -93,7 +94,8 @@ class CertificatesTest {
         open(certificates.server(authority.sign("door").trusting(authority), ClientCertificates.DEMANDED));
         ClientTls stranger = ClientTls.of(next.sign("acme").trusting(authority));
         assertThatThrownBy(() -> shown(stranger)).isInstanceOf(IOException.class);
-        assertThat(failures.poll(60, TimeUnit.SECONDS)).as("the server's failure").isInstanceOf(SSLHandshakeException.class);
+        assertThat(failures.poll(60, TimeUnit.SECONDS)).as("the server's failure")
+                .isInstanceOf(SSLHandshakeException.class);
         assertThat(clients).isEmpty();
 
         Files.writeString(authority.file(), Files.readString(authority.file()) + Files.readString(next.file()));
@@ -128,7 +130,8 @@ class CertificatesTest {
 
         clocks.passSeconds(Duration.ofDays(2).toSeconds());
         certificates.step();
-        assertThat(telemetry.alarms().standing().get("certificate-ending")).contains("door.pem: the certificate ends at");
+        assertThat(telemetry.alarms().standing().get("certificate-ending"))
+                .contains("door.pem: the certificate ends at");
 
         clocks.passSeconds(Duration.ofDays(14).toSeconds());
         certificates.step();
@@ -187,8 +190,8 @@ class CertificatesTest {
                 words -> assertThat(words).startsWith("the server's certificate has ended"));
     }
 
-    /// Waits for the door's word before it sends anything. A door that closes with unread bytes resets the connection, and
-    /// its word may be lost.
+    /// Waits for the door's word before it sends anything. A door that closes with unread bytes resets the connection,
+    /// and its word may be lost.
     private Optional<String> failure(ClientTls client) {
         try (SSLSocket socket = (SSLSocket) client.context()
                 .getSocketFactory()

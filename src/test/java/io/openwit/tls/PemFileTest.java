@@ -71,7 +71,7 @@ class PemFileTest {
         X509Bundle signed = authority.sign("door", Algorithm.ecp256, LATER);
         PrivateKey key = signed.getKeyPair().getPrivate();
         byte[] named = new org.bouncycastle.asn1.sec.ECPrivateKey(
-                        256, ((ECPrivateKey) key).getS(), new X962Parameters(SECObjectIdentifiers.secp256r1))
+                256, ((ECPrivateKey) key).getS(), new X962Parameters(SECObjectIdentifiers.secp256r1))
                 .getEncoded();
         String text = "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n"
                 + "-----BEGIN EC PRIVATE KEY-----\n" + Base64.getMimeEncoder().encodeToString(named)
@@ -86,7 +86,7 @@ class PemFileTest {
     void oneFileMayHoldCommentsAndTheKeyAndTheChainInAnyOrder() throws Exception {
         X509Bundle signed = authority.sign("door", Algorithm.ecp256, LATER);
         String file = ("Bag Attributes\n    friendlyName: door -- new\n" + Files.readString(authority.file())
-                        + "subject=CN = door\n" + signed.getPrivateKeyPEM() + "\n" + signed.getCertificatePEM())
+                + "subject=CN = door\n" + signed.getPrivateKeyPEM() + "\n" + signed.getCertificatePEM())
                 .replace("\r", "")
                 .replace("\n", "\r\n");
 
@@ -105,7 +105,7 @@ class PemFileTest {
     @Test
     void mistakesInBothFilesAreReportedAtOnce() throws Exception {
         assertThatThrownBy(() -> identity("nothing", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n"
-                        + "-----END ENCRYPTED PRIVATE KEY-----\n"))
+                + "-----END ENCRYPTED PRIVATE KEY-----\n"))
                 .isInstanceOfSatisfying(MistakenFileException.class, mistaken -> assertThat(mistaken.mistakes())
                         .satisfiesExactly(
                                 first -> assertThat(first).startsWith("cert.pem: has no certificate"),
@@ -115,7 +115,8 @@ class PemFileTest {
     @Test
     void aKeyOfAnotherCertificateIsRefused() throws Exception {
         X509Bundle signed = authority.sign("door", Algorithm.ecp256, LATER);
-        for (Algorithm other : new Algorithm[] {Algorithm.ecp256, Algorithm.ecp384, Algorithm.rsa2048, Algorithm.ed25519}) {
+        for (Algorithm other : new Algorithm[] {Algorithm.ecp256, Algorithm.ecp384, Algorithm.rsa2048,
+            Algorithm.ed25519}) {
             String key = authority.sign("other", other, LATER).getPrivateKeyPEM();
             assertThatThrownBy(() -> identity(signed.getCertificatePathPEM(), key))
                     .hasMessage("key.pem: the key does not belong to the certificate in cert.pem");
@@ -123,15 +124,16 @@ class PemFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            -----BEGIN RSA PRIVATE KEY-----;Proc-Type: 4,ENCRYPTED;DEK-Info: AES-256-CBC,AB;;AA==;-----END RSA PRIVATE KEY----- | :1: the key is encrypted
-            # mine;;-----BEGIN EC PRIVATE KEY-----;MAA=;-----END EC PRIVATE KEY-----       | :3: the key is of no curve of TLS
-            -----BEGIN EC PRIVATE KEY-----;MIIB;-----END EC PRIVATE KEY-----               | :1: the key is damaged
-            -----BEGIN PRIVATE KEY-----;AAAA;-----END PRIVATE KEY-----                     | :1: the key is damaged
-            -----BEGIN OPENSSH PRIVATE KEY-----;AAAA;-----END OPENSSH PRIVATE KEY-----     | :1: a OPENSSH PRIVATE KEY cannot be used
-            -----BEGIN CERTIFICATE-----;AAAA;-----END CERTIFICATE-----                     | : has no private key, but a CERTIFICATE
-            0\u0082                                                                        | : has no private key: it is not in PEM format; convert it with openssl pkey
-            """)
+    @CsvSource(delimiter = '|',
+            textBlock = """
+                    -----BEGIN RSA PRIVATE KEY-----;Proc-Type: 4,ENCRYPTED;DEK-Info: AES-256-CBC,AB;;AA==;-----END RSA PRIVATE KEY----- | :1: the key is encrypted
+                    # mine;;-----BEGIN EC PRIVATE KEY-----;MAA=;-----END EC PRIVATE KEY-----       | :3: the key is of no curve of TLS
+                    -----BEGIN EC PRIVATE KEY-----;MIIB;-----END EC PRIVATE KEY-----               | :1: the key is damaged
+                    -----BEGIN PRIVATE KEY-----;AAAA;-----END PRIVATE KEY-----                     | :1: the key is damaged
+                    -----BEGIN OPENSSH PRIVATE KEY-----;AAAA;-----END OPENSSH PRIVATE KEY-----     | :1: a OPENSSH PRIVATE KEY cannot be used
+                    -----BEGIN CERTIFICATE-----;AAAA;-----END CERTIFICATE-----                     | : has no private key, but a CERTIFICATE
+                    0\u0082                                                                        | : has no private key: it is not in PEM format; convert it with openssl pkey
+                    """)
     void aKeyThatCannotBeUsedIsExplained(String lines, String expected) {
         assertThatThrownBy(() -> pem("key.pem", lines.replace(';', '\n')).privateKey())
                 .hasMessageStartingWith("key.pem" + expected);
@@ -142,10 +144,10 @@ class PemFileTest {
         Path authorities = Files.writeString(directory.resolve("empty.pem"), "");
 
         assertThat(new TlsFiles(
-                                Optional.of(Path.of("none.pem")),
-                                Optional.of(Path.of("none.key")),
-                                Optional.of(authorities))
-                        .mistakes())
+                Optional.of(Path.of("none.pem")),
+                Optional.of(Path.of("none.key")),
+                Optional.of(authorities))
+                .mistakes())
                 .satisfiesExactly(
                         first -> assertThat(first).isEqualTo("none.pem: the file does not exist"),
                         second -> assertThat(second).isEqualTo("none.key: the file does not exist"),

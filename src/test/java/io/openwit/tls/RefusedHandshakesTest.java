@@ -86,8 +86,8 @@ class RefusedHandshakesTest {
         assertThat(refusal(door, protocol, new TlsFiles(Optional.empty(), Optional.empty(), ca)))
                 .isEqualTo("the client shows no certificate");
         assertThat(refusal(
-                        door, protocol,
-                        new TlsFiles(Optional.of(stranger.certificate()), Optional.of(stranger.key()), ca)))
+                door, protocol,
+                new TlsFiles(Optional.of(stranger.certificate()), Optional.of(stranger.key()), ca)))
                 .isEqualTo("the client's certificate is not signed by a trusted CA");
         assertThat(refusal(door, protocol, ended.trusting(authority)))
                 .startsWith("the client's certificate has ended (NotAfter: ");
@@ -132,12 +132,12 @@ class RefusedHandshakesTest {
             socket.setSoTimeout(LIMIT_MILLIS);
             socket.setEnabledProtocols(new String[] {protocol});
             assertThatThrownBy(() -> {
-                        socket.startHandshake();
-                        // With TLS 1.3, the client learns only here that it was refused.
-                        if (socket.getInputStream().read() < 0) {
-                            throw new EOFException();
-                        }
-                    })
+                socket.startHandshake();
+                // With TLS 1.3, the client learns only here that it was refused.
+                if (socket.getInputStream().read() < 0) {
+                    throw new EOFException();
+                }
+            })
                     .isInstanceOf(IOException.class)
                     .isNotInstanceOf(SocketTimeoutException.class);
             return reason(door, socket);

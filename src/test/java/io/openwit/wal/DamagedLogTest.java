@@ -105,7 +105,7 @@ class DamagedLogTest {
 
     /// Tries again while the disk cannot be read, as a node does.
     private Wal open(WalConfig config, Disk patient, long seed) throws IOException {
-        for (int tries = 0; ; tries++) {
+        for (int tries = 0;; tries++) {
             try {
                 return Wal.open(config, patient, clocks, new Random(seed), telemetry, () -> 0);
             } catch (UnreadableSectorException e) {
@@ -168,27 +168,28 @@ class DamagedLogTest {
     /// The batches that a reader gets without opening the WAL.
     private List<String> readOffline() throws IOException {
         List<String> rows = new ArrayList<>();
-        new WalVerifier(disk, dir).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE), new WalVerifier.BatchReader() {
-            @Override
-            public boolean wants(WalVerifier.StoredBatch batch) {
-                return true;
-            }
+        new WalVerifier(disk, dir).read(WalPosition.BEGINNING, new WalPosition(Long.MAX_VALUE),
+                new WalVerifier.BatchReader() {
+                    @Override
+                    public boolean wants(WalVerifier.StoredBatch batch) {
+                        return true;
+                    }
 
-            @Override
-            public void batch(WalVerifier.StoredBatch batch, ByteBuffer bytes) {
-                rows.add(name(new Batch(batch.header(), bytes)));
-            }
+                    @Override
+                    public void batch(WalVerifier.StoredBatch batch, ByteBuffer bytes) {
+                        rows.add(name(new Batch(batch.header(), bytes)));
+                    }
 
-            @Override
-            public boolean enough() {
-                return false;
-            }
+                    @Override
+                    public boolean enough() {
+                        return false;
+                    }
 
-            @Override
-            public void damaged(Damage damage) {
-                // Damage is checked elsewhere.
-            }
-        });
+                    @Override
+                    public void damaged(Damage damage) {
+                        // Damage is checked elsewhere.
+                    }
+                });
         return rows;
     }
 
@@ -461,7 +462,8 @@ class DamagedLogTest {
                     given.clear();
                 }
             }
-            assertThat(given).as("from %d", from).doesNotContainAnyElementsOf(last.names()).contains(before.names().getFirst());
+            assertThat(given).as("from %d", from).doesNotContainAnyElementsOf(last.names())
+                    .contains(before.names().getFirst());
             assertThat(telemetry.alarms().standing()).as("from %d", from).containsKey("wal-damaged");
             assertThat(log.durable().bytes()).as("positions are not given again").isGreaterThan(
                     log.segments().oldestFirst().stream().toList().get(2).first() + last.at());
@@ -495,7 +497,8 @@ class DamagedLogTest {
         Placed group = groups.getLast();
         List<String> rest = new ArrayList<>(sent);
         rest.removeAll(group.names());
-        harmed(_ -> disk.loseSectors(Segment.fileName(last), group.at(), group.at() + BLOCK, () -> clocks.passSeconds(5)));
+        harmed(_ -> disk.loseSectors(Segment.fileName(last), group.at(), group.at() + BLOCK,
+                () -> clocks.passSeconds(5)));
 
         for (int start = 1; start <= 2; start++) {
             open(start);
@@ -529,7 +532,8 @@ class DamagedLogTest {
         TreeSet<Long> lengths = new TreeSet<>(List.of(0L, 1L, 4_095L, 4_096L));
         for (Placed group : groups) {
             lengths.addAll(List.of(
-                    group.at() + 1, group.at() + 71, group.at() + 200, group.frames().get(1), group.frames().get(1) + 300,
+                    group.at() + 1, group.at() + 71, group.at() + 200, group.frames().get(1),
+                    group.frames().get(1) + 300,
                     group.end() - 9));
         }
         for (long length : lengths) {
@@ -736,7 +740,8 @@ class DamagedLogTest {
         random.nextBytes(noise);
         for (String name : List.of(
                 "damage-7-99999999999999999999.txt", "damage-x-y.txt", "spare-x.wal", "spare-99999999999999999999.wal",
-                "spare.tmp", "heads.tmp", "damage.tmp", "damage-7-9.txt.tmp", "stray.wal", "000000.heads", "handoff.position.tmp")) {
+                "spare.tmp", "heads.tmp", "damage.tmp", "damage-7-9.txt.tmp", "stray.wal", "000000.heads",
+                "handoff.position.tmp")) {
             Files.write(folder.resolve(name), noise);
         }
         Files.write(folder.resolve("spare-abcdef.wal"), new byte[(int) SEGMENT_BYTES]);

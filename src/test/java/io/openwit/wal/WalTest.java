@@ -151,8 +151,8 @@ class WalTest {
         Follower follower = log.follower("handoff", true);
 
         assertThatThrownBy(() -> follower.next(_ -> {
-                    throw new IllegalStateException("played");
-                }))
+            throw new IllegalStateException("played");
+        }))
                 .hasMessage("played");
 
         assertThat(texts(follower)).containsExactly("a", "b");
@@ -354,7 +354,7 @@ class WalTest {
     private long lastGroupOf(Path file) throws IOException {
         try (GroupReader in = GroupReader.open(disk, file, 4096)) {
             long last = -1;
-            for (long at = 4096; ; ) {
+            for (long at = 4096;;) {
                 GroupHeader group = in.groupAt(at, in.size());
                 if (group == null) {
                     return last;

@@ -76,7 +76,8 @@ public final class AuditFile implements Stepper {
             telemetry.alarms().clear(Alarm.AUDIT_FILE);
             return false;
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.AUDIT_FILE, file + " cannot be written: " + e + "; events wait, and are then dropped");
+            telemetry.alarms().raise(Alarm.AUDIT_FILE,
+                    file + " cannot be written: " + e + "; events wait, and are then dropped");
             return false;
         }
     }
@@ -110,7 +111,7 @@ public final class AuditFile implements Stepper {
         try (FileChannel channel = FileChannel.open(file, WRITE)) {
             long end = channel.size();
             try {
-                for (long at = end; lines.hasRemaining(); ) {
+                for (long at = end; lines.hasRemaining();) {
                     at += channel.write(lines, at);
                 }
             } catch (IOException e) {

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// @param wake makes the control plane of this process look for a changed drain at once
 public record ClusterPage(
         NodeId node, Supplier<ClusterView> view, Drain drain, Optional<ControlStore> store, Runnable wake)
-        implements AdminApi.Cluster {
+        implements
+            AdminApi.Cluster {
     @Override
     public Map<String, @Nullable Object> page() {
         ClusterView seen = view.get();

@@ -131,8 +131,8 @@ public final class RefusedBatches implements AdminApi.Letters {
     /// The batches that the metastore shows as FAILED.
     public List<FailedBatch> failed() {
         List<FailedBatch> failed = new ArrayList<>();
-        letters.all().forEach(letter ->
-                failed.add(new FailedBatch(letter.batch(), letter.stage(), letter.reason(), letter.at())));
+        letters.all().forEach(
+                letter -> failed.add(new FailedBatch(letter.batch(), letter.stage(), letter.reason(), letter.at())));
         letters.damaged().forEach((batch, what) -> failed.add(new FailedBatch(batch, "unknown", what, openedAt)));
         return failed;
     }

@@ -32,10 +32,10 @@ public final class Utf8 {
         int at = from;
         while (at + 32 <= end
                 && ((LittleEndian.getLong(bytes, at)
-                                        | LittleEndian.getLong(bytes, at + 8)
-                                        | LittleEndian.getLong(bytes, at + 16)
-                                        | LittleEndian.getLong(bytes, at + 24))
-                                & HIGH_BITS)
+                        | LittleEndian.getLong(bytes, at + 8)
+                        | LittleEndian.getLong(bytes, at + 16)
+                        | LittleEndian.getLong(bytes, at + 24))
+                        & HIGH_BITS)
                         == 0) {
             at += 32;
         }

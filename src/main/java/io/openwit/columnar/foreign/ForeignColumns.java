@@ -73,7 +73,7 @@ final class ForeignColumns {
             return nulls(name, count, memory);
         }
         byte[] validity = switch (type) {
-            case ArrowType.Union _, ArrowType.RunEndEncoded _ -> throw unsupported(name, type);
+            case ArrowType.Union _,ArrowType.RunEndEncoded _ -> throw unsupported(name, type);
             default -> validity(name, count, node.nullCount());
         };
         return switch (type) {

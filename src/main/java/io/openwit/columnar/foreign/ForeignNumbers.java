@@ -31,7 +31,7 @@ final class ForeignNumbers {
             case ArrowType.FloatingPoint _ -> Kind.DOUBLE;
             case ArrowType.Decimal decimal when Math.abs(decimal.getScale()) <= MAX_SCALE ->
                 decimal.getScale() == 0 ? Kind.INTEGER : Kind.DOUBLE;
-            case ArrowType.Timestamp _, ArrowType.Date _ -> Kind.TIME;
+            case ArrowType.Timestamp _,ArrowType.Date _ -> Kind.TIME;
             default -> null;
         };
     }

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// It has its own copies of the data and uses no memory of Arrow. Offsets and dictionary indices are checked when it is
 /// created, so a damaged batch cannot lead to reads outside of the copies. Immutable.
 public final class OpenedColumn {
-    /// Stands for a time that is too early or too late for nanoseconds. OTLP has no times before 1970, so that the reader
-    /// of the rows finds it out of range.
+    /// Stands for a time that is too early or too late for nanoseconds. OTLP has no times before 1970, so that the
+    /// reader of the rows finds it out of range.
     public static final long TIME_OUT_OF_RANGE = Long.MIN_VALUE;
 
     private final String name;

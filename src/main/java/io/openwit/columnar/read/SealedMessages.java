@@ -95,7 +95,8 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
                 && dictionary.data() != null) {
             if (dictionary.isDelta()) {
                 throw new MalformedBatchException(
-                        "a message has a part of dictionary " + dictionary.id() + ": sealed rows must have it as a whole");
+                        "a message has a part of dictionary " + dictionary.id()
+                                + ": sealed rows must have it as a whole");
             }
             return new Message(
                     Kind.DICTIONARY, dictionary.id(), dictionary.data().length(), encapsulated, metadata, body);

@@ -134,12 +134,12 @@ public final class ConfigRules {
             ConfigKey<?> larger = isGrpc ? GRPC_MAX_MESSAGE : HTTP_MAX_PAYLOAD_MB;
             wrong(BUFFER_BYTES, "processing.buffer.max_size_bytes is " + config.get(BUFFER_BYTES)
                     + " bytes, but must hold the largest message: " + largest + " bytes ("
-                            + larger.name() + ")");
+                    + larger.name() + ")");
         }
         if (config.get(WAL_SEGMENT_BYTES) < 2 * config.get(BATCH_BYTES)) {
             wrong(WAL_SEGMENT_BYTES,
                     "processing.wal.segment_bytes must be at least twice ingestion.batching.batch_bytes:"
-                    + " a segment holds a batch and what the WAL adds to it");
+                            + " a segment holds a batch and what the WAL adds to it");
         }
         if (config.get(WAL_SEGMENT_BYTES) % 4096 != 0) {
             wrong(WAL_SEGMENT_BYTES, "processing.wal.segment_bytes must be a multiple of 4096");
@@ -182,11 +182,12 @@ public final class ConfigRules {
         if (config.get(DEPLOYMENT_ROLE) == Role.GATEWAY
                 && !config.get(INGEST_NODES).isEmpty()
                 && !config.get(GOSSIP_SEEDS).isEmpty()) {
-            warnings.add(config.where(INGEST_NODES) + "gateway.ingest_nodes is set, so this gateway sends to these nodes"
+            warnings.add(config.where(INGEST_NODES)
+                    + "gateway.ingest_nodes is set, so this gateway sends to these nodes"
                     + " alone, also while one of them is down: remove it to use all ingest nodes of the cluster");
         }
-        config.get(TOKENS_FILE).filter(file -> !config.get(AUTHENTICATION) && !Files.exists(file)).ifPresent(file ->
-                warnings.add(config.where(TOKENS_FILE) + TOKENS_FILE.name() + ": " + file
+        config.get(TOKENS_FILE).filter(file -> !config.get(AUTHENTICATION) && !Files.exists(file))
+                .ifPresent(file -> warnings.add(config.where(TOKENS_FILE) + TOKENS_FILE.name() + ": " + file
                         + " does not exist, so no tenant has a quota"));
         return warnings;
     }

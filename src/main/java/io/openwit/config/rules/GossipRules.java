@@ -57,7 +57,8 @@ public final class GossipRules {
         if (text.indexOf(':') >= 0 && text.indexOf(':') == text.lastIndexOf(':') || text.contains("]:")) {
             return HostPort.parse(text);
         }
-        return new HostPort(text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text, 0);
+        return new HostPort(text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text,
+                0);
     }
 
     /// All mistakes in the keys for gossip, one line each.
@@ -68,7 +69,8 @@ public final class GossipRules {
     /// The mistakes for which the node belongs to no cluster, but starts.
     static List<String> warnings(Config config) {
         return isIgnored(config)
-                ? found(config).stream().map(mistake -> mistake + ". Until then the node belongs to no cluster").toList()
+                ? found(config).stream().map(mistake -> mistake + ". Until then the node belongs to no cluster")
+                        .toList()
                 : List.of();
     }
 

@@ -121,8 +121,8 @@ public record MemoryPlan(
         return container.orElse(FlightEndpoints.isStorageInside(config) ? 2 * GIB : GIB);
     }
 
-    /// Somewhat less than half of the ceiling, or a quarter if storage needs its own share. Unanswered requests take two
-    /// fifths of the heap at most.
+    /// Somewhat less than half of the ceiling, or a quarter if storage needs its own share. Unanswered requests take
+    /// two fifths of the heap at most.
     private static long heapBytes(Config config, long ceiling) {
         long share = ceiling * 7 / (FlightEndpoints.isStorageInside(config) ? 32 : 16);
         long requests = config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway() ? config.get(ConfigKeys.BUFFER_BYTES) : 0;

@@ -18,8 +18,8 @@ import java.util.SortedSet;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// The rules for rows, from a configuration file that is watched for changes. All other keys of the file keep the values
-/// that they had at the start.
+/// The rules for rows, from a configuration file that is watched for changes. All other keys of the file keep the
+/// values that they had at the start.
 public final class ReloadedRules {
     private static final Logger LOG = Logger.getLogger(ReloadedRules.class.getName());
 
@@ -39,7 +39,8 @@ public final class ReloadedRules {
     /// @param started the configuration with which the node was started
     public static ReloadedFiles<RuleBook> open(Config started, Path file, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
-        return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), new ReloadedRules(started)::load, clocks, telemetry);
+        return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), new ReloadedRules(started)::load, clocks,
+                telemetry);
     }
 
     private RuleBook load(List<byte[]> contents, Optional<RuleBook> before) throws MistakenFileException {

@@ -1,5 +1,5 @@
-/// Checks the keys that depend on each other, and derives the settings of the components from the configuration: memory,
-/// limits, rules for rows, tokens, endpoints and topics.
+/// Checks the keys that depend on each other, and derives the settings of the components from the configuration:
+/// memory, limits, rules for rows, tokens, endpoints and topics.
 ///
 /// Read [ConfigRules] first.
 @NullMarked

@@ -15,7 +15,8 @@ public record GossipConfig(String host, int port, String advertisedHost, int adv
     /// A member that does not answer within this time is asked through others, and is then suspect.
     static final Duration PING_TIMEOUT = Duration.ofMillis(200);
 
-    /// A suspect member counts as lost after this many ping intervals, times the binary logarithm of the cluster's size.
+    /// A suspect member counts as lost after this many ping intervals, times the binary logarithm of the cluster's
+    /// size.
     static final int SUSPICION_MULTIPLIER = 3;
 
     /// Interval between two exchanges of the whole table, each with a random member or seed.

@@ -119,7 +119,8 @@ final class GossipTransport implements Transport, Stepper {
     public Mono<Void> send(String to, Message message) {
         return Mono.fromRunnable(() -> hosts.find(to).whenComplete((host, unknown) -> {
             if (unknown != null) {
-                LOG.log(Level.FINE, "a member''s host has no address: member={0} reason={1}", new Object[] {to, unknown});
+                LOG.log(Level.FINE, "a member''s host has no address: member={0} reason={1}",
+                        new Object[] {to, unknown});
                 return;
             }
             try {

@@ -101,8 +101,8 @@ public final class Authenticator {
         return other == null ? null : other.strip();
     }
 
-    /// Whether the header is percent-encoded, as in `Bearer%20TOKEN`. Values in `OTEL_EXPORTER_OTLP_HEADERS` have to be,
-    /// and some SDKs send them without decoding.
+    /// Whether the header is percent-encoded, as in `Bearer%20TOKEN`. Values in `OTEL_EXPORTER_OTLP_HEADERS` have to
+    /// be, and some SDKs send them without decoding.
     private static boolean isEncoded(String authorization) {
         return authorization.regionMatches(true, 0, ENCODED_BEARER, 0, ENCODED_BEARER.length());
     }

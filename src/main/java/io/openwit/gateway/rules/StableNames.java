@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Collectors;
 
-/// The attributes of OpenTelemetry's semantic conventions that have a stable successor with the same values. The resource
-/// file names its source.
+/// The attributes of OpenTelemetry's semantic conventions that have a stable successor with the same values. The
+/// resource file names its source.
 public final class StableNames {
     private static final String TABLE = "/semconv/stable-attributes.properties";
 
@@ -30,6 +30,7 @@ public final class StableNames {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return table.stringPropertyNames().stream().collect(Collectors.toUnmodifiableMap(old -> old, table::getProperty));
+        return table.stringPropertyNames().stream()
+                .collect(Collectors.toUnmodifiableMap(old -> old, table::getProperty));
     }
 }

@@ -4,8 +4,8 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.rules.RowRules;
 
-/// Supplies the operator's rules for rows. The gateway asks before it reads a request, so a change takes effect with the
-/// next request. Thread-safe.
+/// Supplies the operator's rules for rows. The gateway asks before it reads a request, so a change takes effect with
+/// the next request. Thread-safe.
 @FunctionalInterface
 public interface TenantRules {
     /// No tenant has rules.

@@ -57,8 +57,8 @@ public enum MendReason {
         return text;
     }
 
-    /// What the client is told, because it has lost data. Empty if nothing that a client could use was lost: clients log
-    /// a warning for each answer with a message.
+    /// What the client is told, because it has lost data. Empty if nothing that a client could use was lost: clients
+    /// log a warning for each answer with a message.
     String notice() {
         return notice;
     }

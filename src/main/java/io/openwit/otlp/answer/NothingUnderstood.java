@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Explains to a client why its request has no rows although it is not empty: the fields are not those of OTLP, or the
-/// request was sent as another signal. It takes a pass of its own, so call it only for a suspicious request. Reused; not
-/// thread-safe.
+/// request was sent as another signal. It takes a pass of its own, so call it only for a suspicious request. Reused;
+/// not thread-safe.
 ///
 /// The requests of the three signals have the same structure, and their rows have fields with the same numbers. So the
 /// rows of one signal can often be read as rows of another one, without a time and with meaningless content.
@@ -89,8 +89,8 @@ public final class NothingUnderstood {
         return found != null && found != signal && check.isRequest(found, from, end) ? found : null;
     }
 
-    /// The signal to which the first row belongs, judged by fields that only this signal has. Null if there is no row or
-    /// none of these fields.
+    /// The signal to which the first row belongs, judged by fields that only this signal has. Null if there is no row
+    /// or none of these fields.
     private @Nullable Signal signalOf(int from, int end) {
         try {
             long row = firstRow(0, from, end);
@@ -137,8 +137,10 @@ public final class NothingUnderstood {
                 case SpanTag.TRACE_ID -> firstText = Slice.length(wire.slice(content, end));
                 case SpanTag.SPAN_ID -> secondText = Slice.length(wire.slice(content, end));
                 case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM,
-                        MetricTag.SUMMARY -> hasPoint |= hasPoint(wire.slice(content, end));
-                default -> {}
+                        MetricTag.SUMMARY ->
+                    hasPoint |= hasPoint(wire.slice(content, end));
+                default -> {
+                }
             }
         }
         if (firstText < 0) {

@@ -28,8 +28,8 @@ public final class Places {
         slices[count++] = slice;
     }
 
-    /// Puts the positions in ascending order. A row that does not fit the operator's schema is noted later than the rows
-    /// after it that are rejected while they are read.
+    /// Puts the positions in ascending order. A row that does not fit the operator's schema is noted later than the
+    /// rows after it that are rejected while they are read.
     public void sort() {
         Arrays.sort(slices, 0, count);
     }

@@ -61,7 +61,7 @@ public final class OtlpJsonWriter {
         }
         Field chosen = null;
         int chosenFrom = from;
-        for (int at = from; at < end; ) {
+        for (int at = from; at < end;) {
             long head = wire.head(at, end);
             Field field = field(type, Wire.tag(head));
             if (field != null && field.oneof() && field != chosen) {
@@ -99,7 +99,7 @@ public final class OtlpJsonWriter {
     private boolean array(MessageType type, Field field, int from, int end, int depth, boolean first)
             throws MalformedRequestException {
         boolean none = true;
-        for (int at = from; at < end; ) {
+        for (int at = from; at < end;) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             if (field(type, Wire.tag(head)) != field) {
@@ -136,7 +136,7 @@ public final class OtlpJsonWriter {
     private boolean single(MessageType type, Field field, int from, int end, int depth, boolean first)
             throws MalformedRequestException {
         long found = 0;
-        for (int at = from; at < end; ) {
+        for (int at = from; at < end;) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             if (field(type, Wire.tag(head)) != field) {

@@ -18,7 +18,7 @@ public final class TextStart {
 
     /// The first members of a record of Fluent Bit, which is its time, and of the envelopes of clouds.
     private static final List<byte[]> OF_LINES = Stream.of(
-                    "date", "messageType", "owner", "logGroup", "logEvents", "Records", "records", "entries", "kind")
+            "date", "messageType", "owner", "logGroup", "logEvents", "Records", "records", "entries", "kind")
             .map(name -> ('"' + name + '"').getBytes(UTF_8))
             .toList();
 
@@ -99,7 +99,8 @@ public final class TextStart {
                         return i + 1;
                     }
                 }
-                default -> {}
+                default -> {
+                }
             }
         }
         return end;

@@ -78,7 +78,8 @@ final class CriLines {
     /// if another prefix follows, because progress bars write it within a line.
     ///
     /// @param lineFeed the position of the next line feed, or the end of the text
-    @Nullable Line findLine(byte[] text, int from, int lineFeed) {
+    @Nullable
+    Line findLine(byte[] text, int from, int lineFeed) {
         Prefix prefix = findPrefix(text, from, lineFeed);
         if (prefix == null) {
             return null;

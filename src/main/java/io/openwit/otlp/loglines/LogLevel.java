@@ -64,7 +64,7 @@ final class LogLevel {
             read = LogSeverities.ofName(written);
             found = read != LogSeverities.UNKNOWN ? Kind.NAME
                     : isText && !written.isBlank() ? Kind.UNKNOWN_NAME
-                    : Kind.NONE;
+                            : Kind.NONE;
         }
         int itsRank = found == Kind.UNKNOWN_NAME ? UNKNOWN_RANK + name.rank() : name.rank();
         if (found == Kind.NONE || name.guarded() && found != Kind.NAME || itsRank >= rank) {

@@ -21,7 +21,7 @@ final class TextTranscoder {
         int logs = out.openMessage();
         out.putTag(SCOPE_LOGS);
         int scope = out.openMessage();
-        for (int from = start; from < end; ) {
+        for (int from = start; from < end;) {
             int to = from;
             boolean blank = true;
             while (to < end && text[to] != '\n') {

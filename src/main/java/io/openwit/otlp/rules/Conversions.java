@@ -8,7 +8,8 @@ import java.math.BigDecimal;
 
 /// Converts attribute values to the types that a schema declares, where nothing is lost.
 ///
-/// A text becomes a number only if it is the usual notation of that number, so that the stored number has the same text:
+/// A text becomes a number only if it is the usual notation of that number, so that the stored number has the same
+/// text:
 /// `200` but not `0200` or `2e2`. A number or bool always becomes a string.
 ///
 /// Types are letters, and contents are as in [io.openwit.otlp.AnyValues#content].
@@ -99,8 +100,8 @@ public final class Conversions {
         return digits <= SAFE_DIGITS || isInRange(text(wire, slice));
     }
 
-    /// Whether up to seven bytes are decimal digits. All are checked at once: the highest bit of a byte is set if adding
-    /// or subtracting leaves the range of a digit.
+    /// Whether up to seven bytes are decimal digits. All are checked at once: the highest bit of a byte is set if
+    /// adding or subtracting leaves the range of a digit.
     private static boolean areDigits(byte[] wire, int at, int length) {
         long digits = LittleEndian.getTail(wire, at, length) | ZEROS << 8 * length;
         return ((digits + ABOVE_NINE | digits - ZEROS) & HIGHEST_BITS) == 0;

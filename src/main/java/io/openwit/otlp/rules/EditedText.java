@@ -33,7 +33,8 @@ final class EditedText implements TextEdits {
     }
 
     /// Returns the copy; null if nothing has been changed.
-    @Nullable Bytes finish() {
+    @Nullable
+    Bytes finish() {
         return out == null ? null : copyUntil(end);
     }
 

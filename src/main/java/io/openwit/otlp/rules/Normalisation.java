@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// How the gateway changes the attributes of rows before it stores them: drop, hash, rename, letter case, in this order.
-/// A row's fingerprint is taken before, so that a change of the rules hides no duplicate.
+/// How the gateway changes the attributes of rows before it stores them: drop, hash, rename, letter case, in this
+/// order. A row's fingerprint is taken before, so that a change of the rules hides no duplicate.
 ///
 /// @param drop keys that are removed; `internal.*` matches all keys that begin with `internal.`
 /// @param hash keys whose value becomes the hexadecimal SHA-256 of its text; a `*` at the end as in `drop`

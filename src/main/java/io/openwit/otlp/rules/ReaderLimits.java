@@ -2,8 +2,9 @@ package io.openwit.otlp.rules;
 
 /// Limits for the content of one row, and for the distance of its times from its arrival.
 ///
-/// @param maxAttributes most attributes in one list: of a log record, a span, a scope, an event or a link. Resources and
-///     metric points are exempt, because their attributes identify them: see [#pointAttributes] and [#resourceAttributes]
+/// @param maxAttributes most attributes in one list: of a log record, a span, a scope, an event or a link. Resources
+///     and metric points are exempt, because their attributes identify them: see [#pointAttributes] and
+///     [#resourceAttributes]
 /// @param maxValueBytes most bytes, as received, of an attribute's value, of a log's body, or of a metric's name, unit
 ///     or description
 /// @param truncate whether values and lists beyond the limit are cut and counted; otherwise the row is rejected

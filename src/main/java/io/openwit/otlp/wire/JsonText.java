@@ -465,8 +465,8 @@ public final class JsonText {
         next();
         return takeWord("NaN") ? Double.NaN
                 : takeWord("Infinity") ? Double.POSITIVE_INFINITY
-                : takeWord("-Infinity") ? Double.NEGATIVE_INFINITY
-                : 0;
+                        : takeWord("-Infinity") ? Double.NEGATIVE_INFINITY
+                                : 0;
     }
 
     /// Reads a bare number, and returns it as it is written.

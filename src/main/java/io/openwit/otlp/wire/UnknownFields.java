@@ -3,8 +3,8 @@ package io.openwit.otlp.wire;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The first few fields of a request that OTLP does not define, to tell the client. JSON has their names, protobuf their
-/// numbers. Reused; not thread-safe.
+/// The first few fields of a request that OTLP does not define, to tell the client. JSON has their names, protobuf
+/// their numbers. Reused; not thread-safe.
 public final class UnknownFields {
     /// Most fields that are noted. Requests can have any number of them.
     static final int MOST = 5;

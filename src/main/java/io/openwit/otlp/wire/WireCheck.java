@@ -52,8 +52,8 @@ public final class WireCheck {
         }
     }
 
-    /// The fields of a request, at any depth, that have an unknown number or another type than OTLP says. If the request
-    /// is malformed, only those before the mistake.
+    /// The fields of a request, at any depth, that have an unknown number or another type than OTLP says. If the
+    /// request is malformed, only those before the mistake.
     public UnknownFields unknownFields(Signal signal, int from, int end) {
         unknown.clear();
         isRequest(signal, from, end);

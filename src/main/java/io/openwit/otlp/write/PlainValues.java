@@ -30,7 +30,8 @@ final class PlainValues {
             return;
         }
         switch (column.kind()) {
-            case NULL -> {}
+            case NULL -> {
+            }
             case TEXT -> out.bytes(STRING, column.bytes(), column.from(at), column.length(at));
             case BYTES -> out.bytes(BYTES, column.bytes(), column.from(at), column.length(at));
             case BOOL -> out.varint(BOOL, column.bool(at) ? 1 : 0);

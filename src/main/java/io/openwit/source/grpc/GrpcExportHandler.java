@@ -231,7 +231,7 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
             body.expect(message.available());
         }
         if (message instanceof HasByteBuffer buffers && buffers.byteBufferSupported()) {
-            for (ByteBuffer next; (next = buffers.getByteBuffer()) != null; ) {
+            for (ByteBuffer next; (next = buffers.getByteBuffer()) != null;) {
                 int count = next.remaining();
                 body.write(next);
                 message.skipNBytes(count);
@@ -239,7 +239,7 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
             return;
         }
         byte[] chunk = new byte[COPY_BYTES];
-        for (int count; (count = message.read(chunk)) >= 0; ) {
+        for (int count; (count = message.read(chunk)) >= 0;) {
             body.write(chunk, 0, count);
         }
     }

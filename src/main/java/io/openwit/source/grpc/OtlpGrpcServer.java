@@ -85,7 +85,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
                 .map(tls -> tls.forGrpc(SOURCE, telemetry.audit()))
                 .orElseGet(InsecureServerCredentials::create);
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                        new InetSocketAddress(config.bind(), config.port()), credentials)
+                new InetSocketAddress(config.bind(), config.port()), credentials)
                 .executor(virtualThreads)
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)

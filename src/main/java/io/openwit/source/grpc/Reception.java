@@ -205,7 +205,8 @@ final class Reception extends ServerStreamTracer {
         giveBack();
     }
 
-    /// Resets the call, which frees all buffers of it. A client that reads gets the status of a closed call before that.
+    /// Resets the call, which frees all buffers of it. A client that reads gets the status of a closed call before
+    /// that.
     ///
     /// gRPC has no method for this, but resets calls whose context has timed out.
     void reset() {

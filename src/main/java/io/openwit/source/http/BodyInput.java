@@ -46,7 +46,8 @@ final class BodyInput extends InputStream {
     /// @throws StalledBodyException the bytes did not arrive in time
     /// @throws LargeBodyException the body exceeds the limit
     /// @throws IOException the connection broke, or the client does not send valid HTTP
-    @Nullable ByteBuffer next() throws IOException {
+    @Nullable
+    ByteBuffer next() throws IOException {
         Content.Chunk previous = chunk;
         if (previous != null && previous.isLast()) {
             release();

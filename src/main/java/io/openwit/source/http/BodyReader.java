@@ -24,10 +24,10 @@ import org.eclipse.jetty.server.Request;
 final class BodyReader {
     /// All names that `Content-Encoding` may have.
     static final String ENCODINGS = Stream.concat(
-                    Arrays.stream(Compression.values())
-                            .filter(compression -> compression != Compression.IDENTITY)
-                            .flatMap(compression -> compression.labels().stream()),
-                    Stream.of(SnappyBlock.LABEL))
+            Arrays.stream(Compression.values())
+                    .filter(compression -> compression != Compression.IDENTITY)
+                    .flatMap(compression -> compression.labels().stream()),
+            Stream.of(SnappyBlock.LABEL))
             .collect(Collectors.joining(", "));
 
     private static final int COPY_BYTES = 1 << 14;
@@ -84,7 +84,7 @@ final class BodyReader {
         if (length > 0) {
             body.expect(length);
         }
-        for (ByteBuffer next; (next = in.next()) != null; ) {
+        for (ByteBuffer next; (next = in.next()) != null;) {
             body.write(next);
         }
     }
@@ -93,7 +93,7 @@ final class BodyReader {
             throws IOException, BodyRefusedException {
         byte[] chunk = new byte[COPY_BYTES];
         try (InputStream plain = compression.decompress(in)) {
-            for (int count; (count = plain.read(chunk)) >= 0; ) {
+            for (int count; (count = plain.read(chunk)) >= 0;) {
                 if (body.length() + (long) count > maxBytes) {
                     throw new LargeBodyException();
                 }

@@ -20,14 +20,16 @@ final class ClientConnection extends SocketChannelEndPoint {
 
     /// The first bytes after the request, if [#isClosedByClient] has read them. Empty most of the time.
     ///
-    /// Without TLS it has room for a single byte. Jetty reads the next request only when the rest of it is in the socket.
+    /// Without TLS it has room for a single byte. Jetty reads the next request only when the rest of it is in the
+    /// socket.
     private final ByteBuffer early;
 
     /// Called when the client closes the connection; null if the connection is not watched.
     private @Nullable Runnable onClosed;
 
     ClientConnection(
-            SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, boolean isEncrypted) {
+            SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler,
+            boolean isEncrypted) {
         super(channel, selector, key, scheduler);
         early = BufferUtil.allocate(isEncrypted ? MAX_CLOSING_BYTES : 1);
     }

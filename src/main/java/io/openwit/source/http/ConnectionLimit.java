@@ -23,9 +23,10 @@ final class ConnectionLimit extends NetworkConnectionLimit {
     @Override
     protected void limit() {
         super.limit();
-        alarms.raise(Alarm.HTTP_CONNECTIONS_FULL, "the OTLP/HTTP door has reached its limit of " + getMaxNetworkConnectionCount()
-                + " connections: further clients wait without an answer; let a Collector gather what they send,"
-                + " or start another gateway");
+        alarms.raise(Alarm.HTTP_CONNECTIONS_FULL,
+                "the OTLP/HTTP door has reached its limit of " + getMaxNetworkConnectionCount()
+                        + " connections: further clients wait without an answer; let a Collector gather what they send,"
+                        + " or start another gateway");
     }
 
     @Override

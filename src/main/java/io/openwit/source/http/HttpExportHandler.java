@@ -70,8 +70,8 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
 
     private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
 
-    /// How the `User-Agent` of log shippers begins that may post a single log line as `application/json`: Fluent Bit with
-    /// the format `gelf`, and Logstash, whose HTTP client is Manticore. OTLP requests of theirs are read, too.
+    /// How the `User-Agent` of log shippers begins that may post a single log line as `application/json`: Fluent Bit
+    /// with the format `gelf`, and Logstash, whose HTTP client is Manticore. OTLP requests of theirs are read, too.
     private static final List<String> LOG_SHIPPERS = List.of("Fluent-Bit", "Manticore");
 
     /// Slashes at the end of a path, and all but the last of several others.
@@ -161,8 +161,8 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
                 && !response.getHeaders().contains(HttpHeader.ACCESS_CONTROL_ALLOW_ORIGIN);
     }
 
-    /// The signal of a path; null if the path is not served. Superfluous slashes are ignored: an SDK whose endpoint ends
-    /// with a slash posts to `//v1/logs`.
+    /// The signal of a path; null if the path is not served. Superfluous slashes are ignored: an SDK whose endpoint
+    /// ends with a slash posts to `//v1/logs`.
     private static @Nullable Signal signal(String path) {
         Signal signal = SIGNALS.get(path);
         return signal != null ? signal : SIGNALS.get(SLASHES.matcher(path).replaceAll("$1"));
@@ -313,9 +313,9 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
             endPoint = encrypted.unwrap();
         }
         return connection.getHttpVersion().getVersion() < HttpVersion.HTTP_2.getVersion()
-                        && endPoint instanceof ClientConnection client
-                ? client
-                : null;
+                && endPoint instanceof ClientConnection client
+                        ? client
+                        : null;
     }
 
     /// Whether the client asks for a dry run. Rows of such a request must not reach storage.

@@ -41,7 +41,8 @@ public enum OtlpPath {
 
     /// The signal of each path.
     static Map<String, Signal> signals() {
-        return Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(entry -> entry.path, entry -> entry.signal));
+        return Arrays.stream(values())
+                .collect(Collectors.toUnmodifiableMap(entry -> entry.path, entry -> entry.signal));
     }
 
     public HttpPath definition() {
@@ -50,7 +51,8 @@ public enum OtlpPath {
                 .map(type -> "`" + type.getKey() + "`")
                 .sorted()
                 .collect(Collectors.joining(", "));
-        String parameters = "`Content-Type`: " + types + ". `Content-Encoding`: " + BodyReader.ENCODINGS + ". " + HEADERS;
+        String parameters =
+                "`Content-Type`: " + types + ". `Content-Encoding`: " + BodyReader.ENCODINGS + ". " + HEADERS;
         return new HttpPath("POST", path, purpose, CALLERS, parameters, ANSWERS);
     }
 

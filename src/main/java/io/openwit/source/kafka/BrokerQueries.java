@@ -86,8 +86,8 @@ final class BrokerQueries implements AutoCloseable {
         }
         Set<String> hidden = ConcurrentHashMap.newKeySet();
         CompletableFuture<?>[] answers = admin.describeTopics(topics).topicNameValues().entrySet().stream()
-                .map(answer -> answer.getValue().toCompletionStage().toCompletableFuture().handle((_, failure) ->
-                        failure instanceof TopicAuthorizationException && hidden.add(answer.getKey())))
+                .map(answer -> answer.getValue().toCompletionStage().toCompletableFuture().handle(
+                        (_, failure) -> failure instanceof TopicAuthorizationException && hidden.add(answer.getKey())))
                 .toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.allOf(answers).thenApply(_ -> hidden);
     }

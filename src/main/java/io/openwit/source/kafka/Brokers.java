@@ -51,7 +51,8 @@ final class Brokers {
         nextAskNanos = nextLookNanos;
     }
 
-    @Nullable String failure() {
+    @Nullable
+    String failure() {
         return failure;
     }
 
@@ -83,8 +84,8 @@ final class Brokers {
 
     private void sayWhatIsNotRead() {
         Map<String, String> standing = telemetry.alarms().standing();
-        for (Alarm alarm :
-                List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE, Alarm.KAFKA_PARTITION_UNPLACED)) {
+        for (Alarm alarm : List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE,
+                Alarm.KAFKA_PARTITION_UNPLACED)) {
             String detail = standing.get(alarm.label());
             if (detail != null) {
                 String shown = detail.substring(0, Math.min(MAX_DETAIL, detail.length()));
@@ -111,7 +112,8 @@ final class Brokers {
                     missing.stream().map(rule -> whyMissing(rule, hidden)).collect(Collectors.joining("; ")));
         }
         missing.forEach(rule -> telemetry.alarms()
-                .raise(Alarm.KAFKA_TOPIC_MISSING, rule.toString(), whyMissing(rule, hidden) + "; the other topics are read"));
+                .raise(Alarm.KAFKA_TOPIC_MISSING, rule.toString(),
+                        whyMissing(rule, hidden) + "; the other topics are read"));
     }
 
     /// Explains why no topic matches a rule. For a pattern both reasons are possible, because the brokers list only the
@@ -130,7 +132,8 @@ final class Brokers {
         nextLookNanos = now + LOOK_NANOS;
         failure = e.getMessage();
         telemetry.alarms()
-                .raise(Alarm.KAFKA_UNREACHABLE, "Kafka cannot be read: " + e.getMessage() + "; the other doors stay open");
+                .raise(Alarm.KAFKA_UNREACHABLE,
+                        "Kafka cannot be read: " + e.getMessage() + "; the other doors stay open");
         if (now - nextSayNanos >= 0) {
             nextSayNanos = now + SAY_NANOS;
             LOG.log(Level.WARNING, "Kafka cannot be read: {0}", e.getMessage());

@@ -127,8 +127,9 @@ final class Commits {
     /// Raises the alarm when nothing has been confirmed for too long.
     void look(long now) {
         if (awaited && now - toldNanos >= CONFIRM_LIMIT_NANOS) {
-            telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL, "Kafka has confirmed no offset for a minute or longer: " + failure
-                    + "; records are still read, but a restart reads them again");
+            telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
+                    "Kafka has confirmed no offset for a minute or longer: " + failure
+                            + "; records are still read, but a restart reads them again");
         }
     }
 }

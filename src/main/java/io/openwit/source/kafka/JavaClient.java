@@ -285,8 +285,8 @@ final class JavaClient implements KafkaClient {
     @Override
     public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        progress.forEach((partition, its) ->
-                offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
+        progress.forEach(
+                (partition, its) -> offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
         try {
             if (wait) {
                 consumer.commitSync(offsets, ANSWER_LIMIT);

@@ -16,9 +16,11 @@ public interface KafkaRecord {
     }
 
     /// The decompressed value, from position to limit; null if the record has none.
-    @Nullable ByteBuffer value();
+    @Nullable
+    ByteBuffer value();
 
-    @Nullable ByteBuffer key();
+    @Nullable
+    ByteBuffer key();
 
     /// The headers in their order. A name may occur more than once.
     List<Header> headers();

@@ -220,7 +220,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void sort(PartitionWork work, KafkaRecord record) {
         long offset = record.offset();
         switch (work.stateOf(offset)) {
-            case SETTLED, UNDER_WAY -> {}
+            case SETTLED, UNDER_WAY -> {
+            }
             case REFUSED -> refusedRecords.add(work, record, work.refusal(offset));
             case WAITING -> take(work, record);
             case NEW -> {

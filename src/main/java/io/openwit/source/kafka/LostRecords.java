@@ -26,8 +26,8 @@ final class LostRecords {
     ///
     /// @param last inclusive
     void add(Partition partition, long first, long last, String why) {
-        Range loss = losses.merge(partition, new Range(first, last + 1), (before, now) ->
-                before.end() == first ? new Range(before.first(), now.end()) : now);
+        Range loss = losses.merge(partition, new Range(first, last + 1),
+                (before, now) -> before.end() == first ? new Range(before.first(), now.end()) : now);
         telemetry.metrics().kafkaRecordsLost.labelValues(partition.topic()).inc(last - first + 1);
         // Every loss is logged here. The alarm shows only the last one, and is logged only once.
         LOG.log(Level.WARNING, "records lost: partition={0} first={1} last={2}: {3}", new Object[] {

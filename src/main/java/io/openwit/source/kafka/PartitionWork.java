@@ -80,7 +80,8 @@ final class PartitionWork {
     }
 
     /// Distinguishes topics of the same name. Null until the group or the brokers have given the id.
-    @Nullable TopicId topic() {
+    @Nullable
+    TopicId topic() {
         return topic;
     }
 
@@ -148,7 +149,8 @@ final class PartitionWork {
         return position == offsets.next() ? ++damages : 0;
     }
 
-    @Nullable DamagedBatch damagedBatch() {
+    @Nullable
+    DamagedBatch damagedBatch() {
         return damaged;
     }
 
@@ -274,7 +276,8 @@ final class PartitionWork {
     }
 
     /// The progress that the group knows; null if it has to be committed, because a restart would begin elsewhere.
-    @Nullable Progress committed() {
+    @Nullable
+    Progress committed() {
         return committed;
     }
 

@@ -44,7 +44,8 @@ final class Partitions {
     }
 
     /// @return the state of the partition; null if it was not read
-    @Nullable PartitionWork remove(Partition partition) {
+    @Nullable
+    PartitionWork remove(Partition partition) {
         PartitionWork work = works.remove(partition);
         telemetry.metrics().kafkaPartitions.set(works.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
@@ -54,12 +55,14 @@ final class Partitions {
     }
 
     /// @return null if the partition is not read, or not yet
-    @Nullable PartitionWork find(Partition partition) {
+    @Nullable
+    PartitionWork find(Partition partition) {
         return works.get(partition);
     }
 
     /// @return null if the partition is paused or not read, so that its records do not count
-    @Nullable PartitionWork findReading(Partition partition) {
+    @Nullable
+    PartitionWork findReading(Partition partition) {
         PartitionWork work = works.get(partition);
         return work == null || work.paused() ? null : work;
     }
@@ -114,7 +117,8 @@ final class Partitions {
         client.pause(partition);
         work.stop("on_error: stop: " + reason, clocks.wallNanos());
         readable(partition);
-        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset + ": " + reason
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
+                + ": " + reason
                 + "; the partition is stopped, because on_error is stop: restart the node when the record can be read,"
                 + " or set on_error to dead_letter to skip the record");
     }
@@ -127,8 +131,9 @@ final class Partitions {
         pause(work, UNREADABLE_PAUSE, "it cannot be read: " + why);
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
-                .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(), partition + " cannot be read at offset " + work.toRead()
-                        + ", and is tried again: " + why);
+                .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
+                        partition + " cannot be read at offset " + work.toRead()
+                                + ", and is tried again: " + why);
     }
 
     /// Clears the alarms of partitions that can be read again, even if no record comes.
@@ -152,7 +157,8 @@ final class Partitions {
     }
 
     /// Why nothing is read; null if at least one partition can be read, or none is assigned.
-    @Nullable String failure() {
+    @Nullable
+    String failure() {
         return works.isEmpty() || unreadable.size() < works.size() ? null : unreadable.values().iterator().next();
     }
 
@@ -163,8 +169,7 @@ final class Partitions {
             Partition partition = work.partition();
             client.end(partition).ifPresent(end -> {
                 work.sawEnd(end);
-                telemetry.metrics()
-                        .kafkaLag
+                telemetry.metrics().kafkaLag
                         .labelValues(partition.topic(), Integer.toString(partition.number()))
                         .set(Math.max(0, end - work.next()));
             });

@@ -227,7 +227,8 @@ final class Placement {
         int failures = before == null ? 1 : before.failures + 1;
         long pause = Math.max(PAUSE_NANOS, Math.min(failures, MAX_PAUSE_FACTOR) * nanos * (retries.size() + 1));
         retries.put(partition, new Retry(failures, clocks.monotonicNanos() + pause));
-        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(), partition + " is not read yet: " + why.getMessage());
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(),
+                partition + " is not read yet: " + why.getMessage());
     }
 
     /// Begins at the committed offset. Without one, or if its record is gone, `auto_offset_reset` decides, and lost

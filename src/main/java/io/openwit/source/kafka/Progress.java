@@ -42,7 +42,8 @@ record Progress(long next, String behind) {
     }
 
     /// The id that [#in] added; null if there is none. It is valid even if the offset has changed.
-    @Nullable TopicId topic() {
+    @Nullable
+    TopicId topic() {
         String[] parts = behind.split(":", 5);
         return parts.length == 5 && behind.startsWith(VERSION) ? new TopicId(parts[4], parts[3]) : null;
     }

@@ -45,7 +45,8 @@ final class RecordsUnderWay {
     }
 
     /// @return null if there is no answer at the moment
-    @Nullable Answer nextAnswer() {
+    @Nullable
+    Answer nextAnswer() {
         Answer answer = answers.poll();
         if (answer != null) {
             answer.work.addBytesUnderWay(-answer.bytes);

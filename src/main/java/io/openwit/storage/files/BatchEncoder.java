@@ -66,7 +66,8 @@ public final class BatchEncoder {
     /// @param batches of this signal
     /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the landing file cannot be read, or the new file cannot be written
-    public Optional<Encoded> write(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches, Refused refused)
+    public Optional<Encoded> write(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches,
+            Refused refused)
             throws IOException {
         try {
             return encode(target, signal, landed, batches);

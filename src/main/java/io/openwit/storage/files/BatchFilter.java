@@ -172,7 +172,8 @@ public final class BatchFilter {
     public synchronized void distrust(String finding) throws IOException {
         isComplete = false;
         generation++;
-        telemetry.alarms().raise(Alarm.STORAGE_INDEX_DAMAGED, finding + "; no row is lost, and storage rebuilds the index by itself");
+        telemetry.alarms().raise(Alarm.STORAGE_INDEX_DAMAGED,
+                finding + "; no row is lost, and storage rebuilds the index by itself");
         disk.createDirectories(layout.known());
         disk.delete(layout.known().resolve(COMPLETE));
         disk.syncDirectory(layout.known());

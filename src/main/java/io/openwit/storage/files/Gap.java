@@ -22,7 +22,8 @@ import java.util.TreeMap;
 ///
 /// @param batches the missing batches of each partition; empty where they are not known
 /// @param isAnywhere whether further rows of unknown partitions are missing
-public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches, boolean isAnywhere) {
+public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches,
+        boolean isAnywhere) {
     static final String KIND = "missing";
 
     private static final String UNKNOWN = "?";
@@ -49,8 +50,8 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(alarm.label(), finding.replaceAll("\\p{Cntrl}+", " ")));
-        batches.forEach((partition, ranges) ->
-                lines.add(partition + " " + ranges.map(BatchRanges::encoded).orElse(UNKNOWN)));
+        batches.forEach(
+                (partition, ranges) -> lines.add(partition + " " + ranges.map(BatchRanges::encoded).orElse(UNKNOWN)));
         if (isAnywhere) {
             lines.add(UNKNOWN);
         }
@@ -70,6 +71,7 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
             }
         }
         return new Gap(
-                Alarm.ofLabel(lines.get(0)), lines.get(1), batches, lines.size() > 2 && lines.getLast().equals(UNKNOWN));
+                Alarm.ofLabel(lines.get(0)), lines.get(1), batches,
+                lines.size() > 2 && lines.getLast().equals(UNKNOWN));
     }
 }

@@ -239,13 +239,13 @@ public final class ParquetFiles {
     /// @return false if the file has become a gap
     public boolean verify(ParquetFile file, boolean whole) throws IOException {
         return read(file.partition(), file.path(), () -> {
-                    if (whole) {
-                        checks.verifyWhole(file.path(), file.hasChecksums());
-                    } else {
-                        checks.verifyPartly(file.path(), file.hasChecksums());
-                    }
-                    return true;
-                })
+            if (whole) {
+                checks.verifyWhole(file.path(), file.hasChecksums());
+            } else {
+                checks.verifyPartly(file.path(), file.hasChecksums());
+            }
+            return true;
+        })
                 .isPresent();
     }
 

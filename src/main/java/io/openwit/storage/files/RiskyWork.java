@@ -28,13 +28,17 @@ public final class RiskyWork implements Closeable {
     public Advice advice(String work) {
         Advice advice = attempts.advice(work);
         switch (advice) {
-            case RUN -> {}
+            case RUN -> {
+            }
             case POSTPONE ->
-                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work, "two processes have died during " + work + "; it gets a last"
-                        + " attempt " + Attempts.LAST_ATTEMPT_AFTER.toSeconds() + " s after the start");
+                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work,
+                        "two processes have died during " + work + "; it gets a last"
+                                + " attempt " + Attempts.LAST_ATTEMPT_AFTER.toSeconds() + " s after the start");
             case GIVE_UP ->
-                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work, "three processes have died during " + work + ", so it is left"
-                        + " out; to try again, give the node more memory, delete " + attempts.path() + " and restart");
+                telemetry.alarms().raise(Alarm.STORAGE_WORK_SET_ASIDE, work,
+                        "three processes have died during " + work + ", so it is left"
+                                + " out; to try again, give the node more memory, delete " + attempts.path()
+                                + " and restart");
         }
         return advice;
     }

@@ -70,8 +70,10 @@ public final class StorageQuarantine {
             return CheckedText.read(disk, file, kind, parser);
         } catch (DamagedFileException e) {
             keep(file, Layout.nameOf(file) + ".damaged");
-            telemetry.alarms().raise(Alarm.STORAGE_STATE_DAMAGED, file.toString(), e.getMessage() + "; its bytes are kept in "
-                    + layout.quarantine() + "; no row is lost and nothing must be restored, but " + consequence);
+            telemetry.alarms().raise(Alarm.STORAGE_STATE_DAMAGED, file.toString(),
+                    e.getMessage() + "; its bytes are kept in "
+                            + layout.quarantine() + "; no row is lost and nothing must be restored, but "
+                            + consequence);
             return Optional.empty();
         }
     }
@@ -130,8 +132,9 @@ public final class StorageQuarantine {
     }
 
     private void raise(String finding) {
-        telemetry.alarms().raise(Alarm.STORAGE_BATCH_QUARANTINED, finding + "; to try again, move the files *" + BATCH_SUFFIX
-                + " away and send the rows with `openwit archive restore`");
+        telemetry.alarms().raise(Alarm.STORAGE_BATCH_QUARANTINED,
+                finding + "; to try again, move the files *" + BATCH_SUFFIX
+                        + " away and send the rows with `openwit archive restore`");
     }
 
     /// The highest number of a landing or Parquet file that is here or has a note here; 0 if there is none.

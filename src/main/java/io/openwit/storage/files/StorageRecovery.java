@@ -122,10 +122,13 @@ final class StorageRecovery {
                     : "the rows of batch " + contents.damaged().getFirst().id()
                             + (contents.damaged().size() == 1 ? "" : " and others") + " have changed");
             store.gaps.open(
-                    Layout.nameOf(file), Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
+                    Layout.nameOf(file),
+                    Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
         } else if (contents.isHeaderDamaged()) {
-            store.telemetry.alarms().raise(Alarm.STORAGE_LANDING_DAMAGED, file.toString(), "the header of " + file + " is damaged; no"
-                    + " row is lost and nothing must be restored; its bytes are kept in " + layout.quarantine());
+            store.telemetry.alarms().raise(Alarm.STORAGE_LANDING_DAMAGED, file.toString(),
+                    "the header of " + file + " is damaged; no"
+                            + " row is lost and nothing must be restored; its bytes are kept in "
+                            + layout.quarantine());
         }
         if (contents.tornBytes() > 0) {
             LOG.log(Level.INFO, "landing file truncated: file={0} bytes={1} reason=torn", new Object[] {

@@ -113,8 +113,8 @@ public final class Converter implements Stepper {
 
     private boolean isPostponed(LandedFile landing) {
         return LandedBatch.byPartition(landing.batches()).keySet().stream()
-                .anyMatch(partition ->
-                        store.riskyWork.advice(RiskyWork.conversion(landing, partition)) == Advice.POSTPONE);
+                .anyMatch(partition -> store.riskyWork.advice(RiskyWork.conversion(landing, partition))
+                        == Advice.POSTPONE);
     }
 
     private void convert(LandedFile found) throws IOException {

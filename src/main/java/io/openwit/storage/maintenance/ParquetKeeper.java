@@ -81,7 +81,8 @@ public final class ParquetKeeper implements Stepper {
             return merge(now) || hasWorked;
         } catch (IOException e) {
             notBeforeNanos = now + RETRY_NANOS;
-            store.telemetry.alarms().raise(Alarm.STORAGE_COMPACTION_FAILED, "Parquet files cannot be listed or deleted: " + e);
+            store.telemetry.alarms().raise(Alarm.STORAGE_COMPACTION_FAILED,
+                    "Parquet files cannot be listed or deleted: " + e);
             return false;
         }
     }
@@ -118,8 +119,9 @@ public final class ParquetKeeper implements Stepper {
         } catch (IOException e) {
             store.telemetry
                     .alarms()
-                    .raise(Alarm.STORAGE_RETENTION_FAILED, "no days are dropped, because the first day to keep cannot be saved: "
-                            + e.getMessage());
+                    .raise(Alarm.STORAGE_RETENTION_FAILED,
+                            "no days are dropped, because the first day to keep cannot be saved: "
+                                    + e.getMessage());
         }
         catalogue.takeChanged().forEach(merges::changed);
         merges.look(now);
@@ -214,7 +216,8 @@ public final class ParquetKeeper implements Stepper {
                     }
                 }
                 case POSTPONE -> merges.retryAt(partition, now + LOOK_NANOS);
-                case GIVE_UP -> {}
+                case GIVE_UP -> {
+                }
             }
             store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED, directory.toString());
         } catch (IOException e) {

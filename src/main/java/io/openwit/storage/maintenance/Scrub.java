@@ -125,7 +125,8 @@ public final class Scrub implements Stepper {
         Optional<DayPartition> from = store.quarantine.readOrKeep(
                 progress, KIND, lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
         Tour next = Tour.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
-        while (from.isPresent() && next.current().filter(partition -> partition.compareTo(from.get()) < 0).isPresent()) {
+        while (from.isPresent()
+                && next.current().filter(partition -> partition.compareTo(from.get()) < 0).isPresent()) {
             next.advance();
         }
         runs.addAll(store.filter.runs());

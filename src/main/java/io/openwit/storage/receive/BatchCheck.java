@@ -32,8 +32,8 @@ public final class BatchCheck {
     /// A batch may decompress to at most this many times `maxBatchBytes`. Writing it as Parquet needs this much heap.
     private static final int MAX_GROWTH = 2;
 
-    /// A batch that decompresses to more is measured, because its rows and dictionaries may be too large for the writer of
-    /// Parquet. The batches of a gateway are smaller.
+    /// A batch that decompresses to more is measured, because its rows and dictionaries may be too large for the writer
+    /// of Parquet. The batches of a gateway are smaller.
     private static final long LARGE_BATCH_BYTES = 8L << 20;
 
     /// Limits a row with all of its texts written out.

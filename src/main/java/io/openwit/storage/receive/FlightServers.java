@@ -60,7 +60,7 @@ public final class FlightServers {
     /// Starts the server for other processes.
     public void start(Executor executor) throws IOException {
         server = NettyServerBuilder.forAddress(
-                        new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
+                new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
                 .executor(executor)
                 .addService(service.definition())
                 .maxInboundMessageSize(config.maxBatchBytes() + MESSAGE_SLACK_BYTES)

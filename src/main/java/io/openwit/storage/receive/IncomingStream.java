@@ -32,8 +32,8 @@ import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.jspecify.annotations.Nullable;
 
-/// One DoPut stream: a schema, then batches. The dictionaries sent so far apply to each batch, but a [WholeBatch] has its
-/// own.
+/// One DoPut stream: a schema, then batches. The dictionaries sent so far apply to each batch, but a [WholeBatch] has
+/// its own.
 ///
 /// gRPC calls the listener's methods one at a time. Their thread blocks while there is no room, so no further messages
 /// are read from the stream. The lander's thread sends the answers. State that both threads use is guarded by this

@@ -89,7 +89,8 @@ final class Landings {
             poison = "storage's disk failed: " + e.getMessage();
             store.telemetry
                     .alarms()
-                    .raise(Alarm.STORAGE_DISK_FAILED, e.getMessage() + "; storage accepts no batches until it is restarted");
+                    .raise(Alarm.STORAGE_DISK_FAILED,
+                            e.getMessage() + "; storage accepts no batches until it is restarted");
             try (Closeable _ = () -> close("disk-failed")) {
                 throw e;
             }

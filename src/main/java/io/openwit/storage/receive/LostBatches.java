@@ -72,7 +72,7 @@ final class LostBatches {
     }
 
     private void clearWhatIsBack() throws IOException {
-        for (Iterator<Map.Entry<BatchId, Optional<BatchId>>> each = missing.entrySet().iterator(); each.hasNext(); ) {
+        for (Iterator<Map.Entry<BatchId, Optional<BatchId>>> each = missing.entrySet().iterator(); each.hasNext();) {
             Map.Entry<BatchId, Optional<BatchId>> batch = each.next();
             if (hasTaken(batch.getKey(), batch.getValue())) {
                 each.remove();

@@ -28,8 +28,8 @@ import org.apache.arrow.vector.types.pojo.DictionaryEncoding;
 final class VectorCheck {
     private static final long ANY_HIGH_BIT = 0x8080808080808080L;
 
-    /// Limits the keys in the dictionary of a map, because comparing them takes about 100 bytes of heap for each. A batch
-    /// of the gateway has no room for so many.
+    /// Limits the keys in the dictionary of a map, because comparing them takes about 100 bytes of heap for each. A
+    /// batch of the gateway has no room for so many.
     private static final int MAX_KEYS = 1 << 19;
 
     private final DictionaryProvider dictionaries;

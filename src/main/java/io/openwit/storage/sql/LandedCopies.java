@@ -232,7 +232,8 @@ public final class LandedCopies implements AutoCloseable {
         for (DayPartition partition : LandedBatch.byPartition(batches).keySet()) {
             String work = RiskyWork.conversion(landing, partition);
             switch (riskyWork.advice(work)) {
-                case RUN -> {}
+                case RUN -> {
+                }
                 case POSTPONE -> {
                     return riskyWork.run(work, () -> write(landed, batches, file));
                 }

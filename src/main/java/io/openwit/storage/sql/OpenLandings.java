@@ -22,7 +22,7 @@ record OpenLandings(Catalogue.View view, List<Open> files) implements Closeable 
 
     /// @param scope files without a batch of these partitions are left out
     static OpenLandings of(Store store, Predicate<DayPartition> scope) throws IOException {
-        for (int attempt = 1; ; attempt++) {
+        for (int attempt = 1;; attempt++) {
             Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(scope);
             OpenLandings opened = new OpenLandings(moment.view(), new ArrayList<>());
             try {

@@ -123,8 +123,8 @@ final class ParquetRows {
         types.forEach((name, type) -> columns.add(converted(form, name, type)));
         if (signal == Signal.LOGS) {
             columns.add((eventTime.isEmpty()
-                            ? "coalesce(" + utc(form, TIME) + ", " + utc(form, OBSERVED_TIME) + ")"
-                            : utc(form, eventTime))
+                    ? "coalesce(" + utc(form, TIME) + ", " + utc(form, OBSERVED_TIME) + ")"
+                    : utc(form, eventTime))
                     + " as " + EVENT_TIME);
         }
         StringBuilder query = new StringBuilder("select " + columns + " from read_parquet(" + Engine.list(files)

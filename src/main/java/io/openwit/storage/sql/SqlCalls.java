@@ -70,7 +70,8 @@ final class SqlCalls {
                             "array_push_back", "array_push_front", "array_pop_back", "array_pop_front", "array_reverse",
                             "list_select", "array_select", "list_where", "array_where", "list_intersect",
                             "array_intersect", "map_concat", "invoke", "constant_or_null", "bit_and", "bit_or",
-                            "bit_xor" -> first;
+                            "bit_xor" ->
+                        first;
                     case "list_prepend", "array_prepend", "cast_to_type" -> last;
                     case "switch" -> {
                         // The results are the second list of the map.
@@ -173,9 +174,11 @@ final class SqlCalls {
                                 : Plain.TEXT;
                     case "~~", "!~~", "~~*", "!~~*", "~~~", "^@", "like_escape", "not_like_escape", "ilike_escape",
                             "not_ilike_escape", "starts_with", "ends_with", "prefix", "suffix", "regexp_matches",
-                            "regexp_full_match" -> Plain.UNKNOWN;
+                            "regexp_full_match" ->
+                        Plain.UNKNOWN;
                     case "to_json", "json_quote", "json_object", "json_array", "json_group_array",
-                            "json_group_object" -> Plain.JSON;
+                            "json_group_object" ->
+                        Plain.JSON;
                     case "instr", "strpos", "position", "len", "length", "strlen", "char_length" -> Plain.NUMBER;
                     // Its arguments are times.
                     case "strftime" -> null;
@@ -203,7 +206,8 @@ final class SqlCalls {
         SqlType time = applyZones(name, arguments);
         return switch (name) {
             case "now", "get_current_timestamp", "transaction_timestamp", "to_timestamp", "make_timestamptz",
-                    "uuid_extract_timestamp", "ago" -> withoutZone(call);
+                    "uuid_extract_timestamp", "ago" ->
+                withoutZone(call);
             case "today", "current_date", "make_date" -> Plain.WRITTEN_TIME;
             case "current_localtimestamp" -> Plain.UTC;
             case "epoch_ms" ->
@@ -218,7 +222,8 @@ final class SqlCalls {
             case "age" -> Plain.INTERVAL;
             case "range", "generate_series" -> new ListOf(time.isTime() ? time : Plain.NUMBER);
             case "+", "-", "*", "/", "&", "|", "<<", ">>", "~", "xor", "add", "subtract", "multiply", "avg", "mean",
-                    "mad" -> calculated(name, arguments, time);
+                    "mad" ->
+                calculated(name, arguments, time);
             default -> SqlFunctions.returnsNumber(name) ? Plain.NUMBER : time;
         };
     }

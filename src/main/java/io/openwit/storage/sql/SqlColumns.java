@@ -42,7 +42,7 @@ final class SqlColumns {
             case Row row -> Math.max(1, row.members().stream().mapToLong(member -> width(member.type())).sum());
             case SqlType.ListOf(SqlType element) -> width(element);
             case SqlType.MapOf(SqlType value) -> width(value);
-            case Plain _, SqlType.Local _, SqlType.AnyId _ -> 1;
+            case Plain _,SqlType.Local _,SqlType.AnyId _ -> 1;
         };
     }
 

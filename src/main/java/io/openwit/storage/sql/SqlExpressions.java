@@ -67,7 +67,8 @@ final class SqlExpressions {
                     visit(item, scope, stage);
                 }
             }
-            case null, default -> {}
+            case null, default -> {
+            }
         }
     }
 

@@ -72,7 +72,8 @@ final class SqlFunctions {
     static int usesOfArguments(String name) {
         return switch (name) {
             case "nullif", "fmod", "split_part", "array_pop_back", "array_to_string", "array_to_string_comma_default",
-                    "json_group_array", "json_group_object", "json_group_structure", "wavg", "weighted_avg" -> 2;
+                    "json_group_array", "json_group_object", "json_group_structure", "wavg", "weighted_avg" ->
+                2;
             case "openwit_id" -> 3;
             case "format_type", "format_pg_type", "map_to_pg_oid" -> 19;
             default -> 1;

@@ -92,7 +92,8 @@ final class SqlGuard {
                     walk(item, under, tables);
                 }
             }
-            case null, default -> {}
+            case null, default -> {
+            }
         }
     }
 
@@ -149,7 +150,8 @@ final class SqlGuard {
                     throw forbidden("PIVOT needs a list of values, as in: on severity in (9, 17)");
                 }
             }
-            default -> {}
+            default -> {
+            }
         }
     }
 
@@ -197,7 +199,9 @@ final class SqlGuard {
             case "PARAMETER" -> throw new QueryFailedException(INVALID, "parameters are not supported");
             case "STAR", "CONSTANT", "COLUMN_REF", "SUBQUERY", "LAMBDA", "LAMBDA_REF", "CAST", "COMPARISON",
                     "CONJUNCTION", "OPERATOR", "CASE", "BETWEEN", "COLLATE", "POSITIONAL_REFERENCE", "TYPE",
-                    "DEFAULT" -> {}
+                    "DEFAULT" ->
+                {
+                }
             default -> throw forbidden("this kind of expression is not supported: "
                     + text(node, "class").toLowerCase(Locale.ROOT));
         }

@@ -52,7 +52,8 @@ record SqlStatement(
     private static final Pattern EXPLAIN = Pattern.compile("(?i)^\\s*explain\\s+(?!analyze\\b)");
 
     /// @param sql the statement as the user wrote it
-    /// @throws QueryFailedException the statement is not valid SQL, uses something that is not allowed, or grows too much
+    /// @throws QueryFailedException the statement is not valid SQL, uses something that is not allowed, or grows too
+    ///     much
     static SqlStatement read(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
         Matcher explain = EXPLAIN.matcher(sql);
         String prefix = explain.find() ? explain.group() : "";

@@ -217,7 +217,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         if (message.startsWith("Out of Memory")) {
             return new QueryFailedException(
                     TOO_LARGE, "the query needs more memory than the SQL engine may use (" + config.sqlMemoryBytes()
-                            + " bytes)", e);
+                            + " bytes)",
+                    e);
         }
         if (message.startsWith("Permission Error")) {
             return new QueryFailedException(FORBIDDEN, message, e);

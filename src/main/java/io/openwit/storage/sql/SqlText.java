@@ -160,7 +160,8 @@ final class SqlText {
             case "window" -> part.definesWindows = true;
             case "group" -> part.commas = part.groupingSets > 1 ? part.commas : 0;
             case "union", "except", "intersect" -> copyWindowsAndGroups();
-            default -> {}
+            default -> {
+            }
         }
     }
 

@@ -12,9 +12,9 @@ import org.duckdb.DuckDBConnection;
 
 /// Runs a query so that the engine computes its result while that is read.
 ///
-/// Design note: the driver keeps an ordinary result as a whole, and outside of the engine's memory limit. A text that many
-/// rows share can then take all memory of the machine. Streaming has two costs: the driver's own timeout ends with the
-/// first rows, and the driver loses the message of an error before them.
+/// Design note: the driver keeps an ordinary result as a whole, and outside of the engine's memory limit. A text that
+/// many rows share can then take all memory of the machine. Streaming has two costs: the driver's own timeout ends with
+/// the first rows, and the driver loses the message of an error before them.
 final class StreamedResult {
     private static final String STREAMING = "jdbc_stream_results";
     private static final String MAX_MILLIS = "max_execution_time";

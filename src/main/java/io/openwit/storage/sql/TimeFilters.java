@@ -137,7 +137,8 @@ final class TimeFilters {
                 }
             }
             case List<?> list -> list.forEach(item -> walk(item, found));
-            case null, default -> {}
+            case null, default -> {
+            }
         }
     }
 
@@ -178,7 +179,8 @@ final class TimeFilters {
                     addTables(from.node("right"), tables);
                 }
             }
-            default -> {}
+            default -> {
+            }
         }
     }
 
@@ -195,7 +197,8 @@ final class TimeFilters {
                 String reversed = REVERSED.getOrDefault(comparison, "");
                 add(condition.node("right"), reversed, condition.node("left"), select, tables);
             }
-            default -> {}
+            default -> {
+            }
         }
     }
 

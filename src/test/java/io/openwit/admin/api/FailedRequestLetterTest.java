@@ -50,7 +50,8 @@ class FailedRequestLetterTest {
             assertThat(export(door)).isInstanceOf(Rejected.class);
 
             Map<String, Object> letter = only(rows);
-            assertThat(letter).containsEntry("source", "http").containsEntry("tenant", "acme").containsEntry("rows", null);
+            assertThat(letter).containsEntry("source", "http").containsEntry("tenant", "acme").containsEntry("rows",
+                    null);
             assertThat(String.valueOf(letter.get("reason"))).contains("a mistake, made by the test");
             ByteArrayOutputStream shown = new ByteArrayOutputStream();
             rows.show(String.valueOf(letter.get("id")), shown);

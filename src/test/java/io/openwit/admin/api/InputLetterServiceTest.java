@@ -42,7 +42,8 @@ class InputLetterServiceTest {
     @BeforeEach
     void open() throws IOException {
         letters = new InputLetters(new FileDisk(), directory, Kind.RECORDS, 1 << 20, door.telemetry);
-        InputRedrive redrive = new InputRedrive(List.of(new TopicRule("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
+        InputRedrive redrive = new InputRedrive(
+                List.of(new TopicRule("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
         redrive.through(door.gateway);
         service = new InputLetterService(letters, redrive);
     }
@@ -72,7 +73,8 @@ class InputLetterServiceTest {
         Redriven redriven = service.redrive(List.of(), Viewer.EVERYTHING);
 
         assertThat(redriven.reasons()).singleElement().asString().contains("the record has no logs");
-        assertThat(service.newest(Viewer.EVERYTHING, 10)).singleElement().extracting(fields -> fields.get("offset")).isEqualTo(0L);
+        assertThat(service.newest(Viewer.EVERYTHING, 10)).singleElement().extracting(fields -> fields.get("offset"))
+                .isEqualTo(0L);
         assertThat(door.rows()).isEqualTo(1);
     }
 
@@ -96,10 +98,13 @@ class InputLetterServiceTest {
         ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
         request.addResourceLogsBuilder().addScopeLogsBuilder().addLogRecordsBuilder().getBodyBuilder()
                 .setStringValue("\u0001".repeat(3 << 20));
-        InputLetter.Payload payload = new InputLetter.Payload("protobuf", null, List.of(), request.build().toByteArray());
+        InputLetter.Payload payload =
+                new InputLetter.Payload("protobuf", null, List.of(), request.build().toByteArray());
         InputLetters letters = new InputLetters(
-                new FileDisk(), own, InputLetters.Kind.ROWS, 64 << 20, new Telemetry(new ManualClocks(), OpenTelemetry.noop()));
-        letters.keep(new InputLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null, payload));
+                new FileDisk(), own, InputLetters.Kind.ROWS, 64 << 20,
+                new Telemetry(new ManualClocks(), OpenTelemetry.noop()));
+        letters.keep(
+                new InputLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null, payload));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
         new InputLetterService(letters, new InputRedrive(List.of())).show("rows-1-0", shown);

@@ -59,7 +59,8 @@ class InputRedriveTest {
         SourceRange place = new SourceRange("lines", 0, 4, 4);
         door.batches.clear();
         redrive.through(door.gateway);
-        redrive.send("1", new InputLetter(Instant.EPOCH, "kafka", null, null, "", 0, place, recordMillis, payload)).join();
+        redrive.send("1", new InputLetter(Instant.EPOCH, "kafka", null, null, "", 0, place, recordMillis, payload))
+                .join();
         return door.batches.getFirst();
     }
 

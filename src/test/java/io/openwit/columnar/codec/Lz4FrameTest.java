@@ -30,7 +30,8 @@ class Lz4FrameTest {
         byte[] bytes = new byte[length];
         int kinds = 1 + random.nextInt(256);
         for (int i = 0; i < length; i++) {
-            bytes[i] = (byte) (i > 40 && random.nextInt(10) > 0 ? bytes[i - 1 - random.nextInt(40)] : random.nextInt(kinds));
+            bytes[i] = (byte) (i > 40 && random.nextInt(10) > 0 ? bytes[i - 1 - random.nextInt(40)]
+                    : random.nextInt(kinds));
         }
         return bytes;
     }
@@ -133,7 +134,8 @@ class Lz4FrameTest {
         byte[] frame = frame(content);
         int refused = 0;
         for (int i = 0; i < 20_000; i++) {
-            byte[] damaged = random.nextInt(4) == 0 ? Arrays.copyOf(frame, random.nextInt(frame.length)) : frame.clone();
+            byte[] damaged =
+                    random.nextInt(4) == 0 ? Arrays.copyOf(frame, random.nextInt(frame.length)) : frame.clone();
             for (int n = random.nextInt(3); n >= 0 && damaged.length > 0; n--) {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
             }

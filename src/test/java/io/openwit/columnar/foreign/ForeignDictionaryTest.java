@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Timeout;
 class ForeignDictionaryTest {
     private static final int BITS = 17;
 
-    /// `Aa` and `BB` have the same hash code, and so have all texts made of them. Comparing each with all others would take
-    /// minutes.
+    /// `Aa` and `BB` have the same hash code, and so have all texts made of them. Comparing each with all others would
+    /// take minutes.
     @Test
     @Timeout(30)
     void textsOfOneHashCodeAreReadInTime() throws Exception {

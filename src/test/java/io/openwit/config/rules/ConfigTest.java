@@ -83,7 +83,7 @@ class ConfigTest {
         assertThat(read("ingestion.http.cors.allowed_origins: \"*\"\n").get(ConfigKeys.HTTP_ALLOWED_ORIGINS))
                 .containsExactly("*");
         assertThat(read("ingestion.http.cors.allowed_origins: [https://Shop.example/, \"http://localhost:*\"]\n")
-                        .get(ConfigKeys.HTTP_ALLOWED_ORIGINS))
+                .get(ConfigKeys.HTTP_ALLOWED_ORIGINS))
                 .containsExactly("https://shop.example", "http://localhost:*");
         for (String wrong : new String[] {"shop.example", "https://shop.example/path", "https://", "/"}) {
             assertThatThrownBy(() -> read("ingestion.http.cors.allowed_origins: [" + wrong + "]\n"))
@@ -130,7 +130,8 @@ class ConfigTest {
                 ingestion:
                   grpc:
                     prot: 4317
-                """)).containsExactly(file + ":5: unknown key ingestion.grpc.prot; the nearest known one is ingestion.grpc.port");
+                """)).containsExactly(
+                file + ":5: unknown key ingestion.grpc.prot; the nearest known one is ingestion.grpc.port");
     }
 
     @ParameterizedTest
@@ -184,7 +185,7 @@ class ConfigTest {
 
     @ParameterizedTest
     @CsvSource({"4096,4096", "64MiB,67108864", "64 MiB,67108864", "1.5KiB,1536", "2GB,2000000000",
-            "1TiB,1099511627776"})
+        "1TiB,1099511627776"})
     void sizesHaveUnits(String text, long bytes) {
         assertThat(ValueType.bytes(text)).isEqualTo(bytes);
     }
@@ -253,12 +254,12 @@ class ConfigTest {
     @Test
     void aPropertyOfTheKafkaClientThatOpenWitSetsIsNamedWithWhatToDoInstead() {
         assertThat(mistakesOfSets(
-                        "ingestion.sources.kafka.enabled=true",
-                        "ingestion.kafka.brokers=b:9092",
-                        "ingestion.kafka.topics=[{pattern: app, signal: logs}]",
-                        "ingestion.kafka.properties.group.id=mine",
-                        "ingestion.kafka.properties.auto.offset.reset=latest",
-                        "ingestion.kafka.properties.auto.commit.interval.ms=5000ms"))
+                "ingestion.sources.kafka.enabled=true",
+                "ingestion.kafka.brokers=b:9092",
+                "ingestion.kafka.topics=[{pattern: app, signal: logs}]",
+                "ingestion.kafka.properties.group.id=mine",
+                "ingestion.kafka.properties.auto.offset.reset=latest",
+                "ingestion.kafka.properties.auto.commit.interval.ms=5000ms"))
                 .containsExactly(
                         "ingestion.kafka.properties.auto.commit.interval.ms must be a number of milliseconds, such as 5000, not 5000ms",
                         "ingestion.kafka.properties.auto.offset.reset has no effect: set ingestion.kafka.auto_offset_reset",
@@ -330,8 +331,8 @@ class ConfigTest {
         Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens:\n  - {id: a}\nquota: {}\n");
 
         assertThat(mistakesOfSets(
-                        "security.authentication.enabled=true", "security.authentication.tokens_file=" + tokens,
-                        "ingest_node.tokens_file=none.yaml"))
+                "security.authentication.enabled=true", "security.authentication.tokens_file=" + tokens,
+                "ingest_node.tokens_file=none.yaml"))
                 .satisfiesExactlyInAnyOrder(
                         one -> assertThat(one).startsWith("--set: security.authentication.tokens_file: " + tokens
                                 + ":2: a token needs sha256"),
@@ -345,8 +346,9 @@ class ConfigTest {
     @Test
     void withoutAuthenticationATokensFileMayBeMissing() throws ConfigException {
         assertThat(ConfigRules.warnings(read(List.of("security.authentication.tokens_file=none.yaml")), Instant.now()))
-                .containsExactly("--set: security.authentication.tokens_file: none.yaml does not exist, so no tenant has"
-                        + " a quota");
+                .containsExactly(
+                        "--set: security.authentication.tokens_file: none.yaml does not exist, so no tenant has"
+                                + " a quota");
     }
 
     @Test
@@ -357,16 +359,16 @@ class ConfigTest {
         Path empty = Files.writeString(directory.resolve("empty.pem"), "");
 
         assertThat(mistakes("""
-                        ingestion:
-                          grpc: {tls: {enabled: true}}
-                          http:
-                            tls:
-                              enabled: true
-                              cert_path: %s
-                              key_path: %s
-                              client_ca_path: %s
-                        admin: {tls: {enabled: true, cert_path: none.pem, key_path: none.key}}
-                        """.formatted(door.certificate(), other.key(), empty)))
+                ingestion:
+                  grpc: {tls: {enabled: true}}
+                  http:
+                    tls:
+                      enabled: true
+                      cert_path: %s
+                      key_path: %s
+                      client_ca_path: %s
+                admin: {tls: {enabled: true, cert_path: none.pem, key_path: none.key}}
+                """.formatted(door.certificate(), other.key(), empty)))
                 .satisfiesExactly(
                         one -> assertThat(one).isEqualTo(file + ":2: ingestion.grpc.tls.enabled needs"
                                 + " ingestion.grpc.tls.cert_path: a PEM file"),
@@ -381,11 +383,11 @@ class ConfigTest {
     @Test
     void clientsNeedTheKeyOfTheirCertificateAndDoorsOfOtherRolesAreNotChecked() throws Exception {
         assertThat(mistakesOfSets(
-                        "deployment.role=gateway", "gateway.ingest_nodes=a:1", "gateway.tls.enabled=true",
-                        "gateway.tls.cert_path=none.pem", "storage_node.tls.enabled=true"))
+                "deployment.role=gateway", "gateway.ingest_nodes=a:1", "gateway.tls.enabled=true",
+                "gateway.tls.cert_path=none.pem", "storage_node.tls.enabled=true"))
                 .containsExactly("--set: gateway.tls.cert_path needs gateway.tls.key_path: a PEM file");
         assertThat(mistakesOfSets(
-                        "handoff.flight.endpoint=grpc+tls://a:1", "handoff.flight.ca_path=none.pem"))
+                "handoff.flight.endpoint=grpc+tls://a:1", "handoff.flight.ca_path=none.pem"))
                 .containsExactly("--set: handoff.flight.ca_path: none.pem: the file does not exist");
     }
 
@@ -528,7 +530,8 @@ class ConfigTest {
         assertThat(mistakesOfSets("handoff.flight.endpoints=x=grpc://a:1,x=grpc://b:1"))
                 .containsExactly("--set: handoff.flight.endpoints has two endpoints with the name x");
         assertThat(mistakesOfSets("handoff.flight.endpoints=a,http://b"))
-                .singleElement().asString().startsWith("--set: handoff.flight.endpoints: a Flight endpoint begins with grpc://");
+                .singleElement().asString()
+                .startsWith("--set: handoff.flight.endpoints: a Flight endpoint begins with grpc://");
     }
 
     @Test
@@ -543,7 +546,8 @@ class ConfigTest {
         assertThat(mistakesOfSets("networking.gossip.seeds=n1:0", ofThisRelease))
                 .singleElement().asString()
                 .contains("networking.gossip.seeds has a seed with port 0");
-        assertThat(mistakesOfSets("networking.gossip.seeds=n1:7946", "networking.advertise_address=n1:x", ofThisRelease))
+        assertThat(
+                mistakesOfSets("networking.gossip.seeds=n1:7946", "networking.advertise_address=n1:x", ofThisRelease))
                 .singleElement().asString()
                 .contains("networking.advertise_address must be HOST or HOST:PORT");
         read(List.of("networking.gossip.listen_addr=0.0.0.0:7946", "networking.gossip.secret_file=s",

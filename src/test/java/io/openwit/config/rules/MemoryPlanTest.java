@@ -22,7 +22,8 @@ class MemoryPlanTest {
 
     @Test
     void theDefaultsFitInEveryRole() throws ConfigException {
-        assertThat(plan(List.of())).matches(MemoryPlan::fits).extracting(MemoryPlan::ceilingBytes).isEqualTo(2048 * MIB);
+        assertThat(plan(List.of())).matches(MemoryPlan::fits).extracting(MemoryPlan::ceilingBytes)
+                .isEqualTo(2048 * MIB);
         assertThat(plan(INGEST)).matches(MemoryPlan::fits).extracting(MemoryPlan::ceilingBytes).isEqualTo(1024 * MIB);
         assertThat(plan(List.of("deployment.role=gateway", "gateway.ingest_nodes=[a:1]"))).matches(MemoryPlan::fits);
         assertThat(plan(List.of("deployment.role=storage"))).matches(MemoryPlan::fits);
@@ -80,9 +81,9 @@ class MemoryPlanTest {
     @Test
     void limitsThatDoNotFitAreAMistakeInANewerConfiguration() {
         assertThatThrownBy(() -> read(List.of(
-                        "memory.max_memory_gb=1",
-                        "processing.dedup.max_entries=8388608",
-                        "handoff.flight.compression=none")))
+                "memory.max_memory_gb=1",
+                "processing.dedup.max_entries=8388608",
+                "handoff.flight.compression=none")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("the limits of this configuration do not fit");
     }

@@ -145,7 +145,8 @@ class ReloadedRulesTest {
         change(cut);
 
         assertThat(current().normalisation().drop()).containsExactly("a");
-        assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file seems to be cut off");
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .startsWith(file + ": the file seems to be cut off");
 
         change(cut + "\n...\n");
 

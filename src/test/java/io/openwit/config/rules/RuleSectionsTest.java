@@ -187,7 +187,8 @@ class RuleSectionsTest {
         assertThat(rules.rejectConflicts()).isTrue();
         assertThat(typeOfA(rules)).contains(Type.INT);
         assertThat(rules.normalisation()).isEqualTo(new Normalisation(
-                List.of("password", "internal.*"), List.of(), Map.of("http.status_code", "status"), KeyCase.SNAKE_CASE));
+                List.of("password", "internal.*"), List.of(), Map.of("http.status_code", "status"),
+                KeyCase.SNAKE_CASE));
     }
 
     @Test
@@ -239,8 +240,10 @@ class RuleSectionsTest {
     void theOperatorIsToldWhatStaysInUnlessNestedIsSet() throws Exception {
         assertThat(ConfigRules.warnings(read("normalisation: {hash: [pin]}"), Instant.now()))
                 .anyMatch(line -> line.startsWith(file + ":1: normalisation.nested is not set"));
-        for (String decided : List.of("{drop: [pin], nested: false}", "{drop: [pin], nested: true}", "{keys: lowercase}")) {
-            assertThat(ConfigRules.warnings(read("normalisation: " + decided), Instant.now())).noneMatch(line -> line.contains("nested"));
+        for (String decided : List.of("{drop: [pin], nested: false}", "{drop: [pin], nested: true}",
+                "{keys: lowercase}")) {
+            assertThat(ConfigRules.warnings(read("normalisation: " + decided), Instant.now()))
+                    .noneMatch(line -> line.contains("nested"));
         }
     }
 

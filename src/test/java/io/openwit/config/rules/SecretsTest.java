@@ -52,56 +52,57 @@ class SecretsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            pin            | keys=lowercase            | {'msg':'m','PIN':'tulip'}
-            Pin            | keys=lowercase            | {'msg':'m','PIN':'tulip'}
-            card_pin       | keys=snake_case           | {'msg':'m','cardPin':'tulip','card-pin':'tulip'}
-            card.*         | keys=lowercase            | {'msg':'m','resource':{'Card.Pin':'tulip'}}
-            card.pin       | rename.code=card.pin      | {'msg':'m','code':'tulip'}
-            pin            | keys=keep                 | {'msg':'m','pin':'tulip','pin':'tulip','pin#7':'tulip'}
-            pin#2          | keys=keep                 | {'msg':'m','pin':'other','pin':'tulip'}
-            http.url       | semantic_conventions=true | {'msg':'m','url.full':'tulip'}
-            url.full       | semantic_conventions=true | {'msg':'m','http.url':'tulip'}
-            db.name        | semantic_conventions=true | {'msg':'m','db.hbase.namespace':'tulip'}
-            pin            | nested=true               | {'msg':'m','a':{'b':[1,[{'pin':'tulip','c':2.5}],null,true]}}
-            pin            | nested=true               | {'msg':'m','a':{'pin':{'old':['tulip']},'pin':'tulip'}}
-            a.b.pin        | nested=true               | {'msg':'m','a':{'b':{'pin':'tulip'},'b.pin':'tulip'}}
-            a.b.pin        | nested=true               | {'msg':'m','a.b':[{'pin':'tulip'}],'x':{'a':{'b.pin':'tulip'}}}
-            a.*            | nested=true               | {'msg':'m','a':{'b':'tulip'}}
-            a.pin          | nested=true rename.z=a    | {'msg':'m','z':{'pin':'tulip'}}
-            pin            | nested=true keys=lowercase| {'msg':'m','a':{'Pin':'tulip'}}
-            pin            | nested=true               | {'msg':{'pin':'tulip'},'resource':{'a':{'pin':'tulip'}}}
-            pin            | nested=true               | {'msg':'{\\'a\\':[{\\'pin\\':\\'tulip\\'}]}'}
-            msg.pin        | nested=true               | {'msg':{'pin':'tulip'}}
-            resource.pin   | nested=true               | {'msg':'m','resource':{'pin':'tulip'}}
-            pin            | nested=false              | {'log':'{\\'level\\':\\'info\\',\\'pin\\':\\'tulip\\'}\\n'}
-            pin            | nested=false              | {'log':'{\\'msg\\':\\'m\\',\\'p\\\\u0069n\\':\\'tulip\\'}'}
-            pin            | nested=false              | {'log':'{\\'pin\\':\\'tulip\\'}','msg':'m','pin':'tulip'}
-            pin            | nested=false              | {'event':{'line':'{\\'level\\':30,\\'pin\\':\\'tulip\\'}'}}
-            pin            | nested=false              | {'log':'{\\'a\\':1,\\'pin\\':\\'tulip and so o'}
-            pin            | nested=false              | {'msg':'{\\'log\\':\\'{\\\\\\'pin\\\\\\':\\\\\\'tulip\\\\\\'}\\'}'}
-            card.pin       | rename.code=card.pin      | {'log':'{\\'level\\':\\'info\\',\\'code\\':\\'tulip\\'}'}
-            pin            | nested=false              | {'log':'end of a text\\',\\'pin\\':\\'tulip\\'}'}
-            pin            | nested=false              | NOW stdout F {'a':1,'pin':'tulip'}
-            pin            | nested=false              | {'log':'{\\'pin\\':\\'tulip\\'}','log_processed':{'pin':'tulip'}}
-            log_processed.pin | nested=true            | {'log_processed':{'pin':'tulip'}}
-            pin            | nested=false              | {'pin':'tulip','logEvents':[{'message':'{\\'pin\\':\\'tulip\\'}'}]}
-            user.pin       | nested=true               | {'Records':[{'eventVersion':'1','user':{'pin':'tulip'}}]}
-            Records.pin    | nested=true               | {'Records':[{'eventVersion':'1','pin':'tulip'}]}
-            records        | nested=false              | {'records':[{'resourceId':'tulip'}]}
-            pin            | nested=true               | {'msg':'INFO req {\\'pin\\':\\'tulip\\'} took 3ms'}
-            a.pin          | nested=true               | {'msg':'m','b':['got {\\'a\\':{\\'pin\\':\\'tulip\\'}}.']}
-            msg.pin        | nested=true               | {'msg':'got {\\'pin\\':\\'tulip\\'}.'}
-            pin            | nested=true               | {'msg':'m','a':'\\'{\\\\\\'pin\\\\\\':\\\\\\'tulip\\\\\\'}\\''}
-            pin            | nested=true               | {'log':'NOW stdout P {\\'pin\\':\\'tulip\\',\\'a\\':\\'b'}
-            pin            | nested=true               | NOW stdout F text','pin':'tulip','a':'b
-            body           | nested=false              | {'body':'tulip'}
-            error          | nested=false              | {'error':{'message':'tulip'}}
-            message        | nested=true               | {'fields':{'message':'tulip'}}
-            service        | nested=false              | {'msg':'m','service':'tulip'}
-            service.name   | nested=false              | {'msg':'m','service':'tulip'}
-            level          | nested=false              | {'msg':'m','level':'tulip'}
-            """)
+    @CsvSource(delimiter = '|', quoteCharacter = '`',
+            textBlock = """
+                    pin            | keys=lowercase            | {'msg':'m','PIN':'tulip'}
+                    Pin            | keys=lowercase            | {'msg':'m','PIN':'tulip'}
+                    card_pin       | keys=snake_case           | {'msg':'m','cardPin':'tulip','card-pin':'tulip'}
+                    card.*         | keys=lowercase            | {'msg':'m','resource':{'Card.Pin':'tulip'}}
+                    card.pin       | rename.code=card.pin      | {'msg':'m','code':'tulip'}
+                    pin            | keys=keep                 | {'msg':'m','pin':'tulip','pin':'tulip','pin#7':'tulip'}
+                    pin#2          | keys=keep                 | {'msg':'m','pin':'other','pin':'tulip'}
+                    http.url       | semantic_conventions=true | {'msg':'m','url.full':'tulip'}
+                    url.full       | semantic_conventions=true | {'msg':'m','http.url':'tulip'}
+                    db.name        | semantic_conventions=true | {'msg':'m','db.hbase.namespace':'tulip'}
+                    pin            | nested=true               | {'msg':'m','a':{'b':[1,[{'pin':'tulip','c':2.5}],null,true]}}
+                    pin            | nested=true               | {'msg':'m','a':{'pin':{'old':['tulip']},'pin':'tulip'}}
+                    a.b.pin        | nested=true               | {'msg':'m','a':{'b':{'pin':'tulip'},'b.pin':'tulip'}}
+                    a.b.pin        | nested=true               | {'msg':'m','a.b':[{'pin':'tulip'}],'x':{'a':{'b.pin':'tulip'}}}
+                    a.*            | nested=true               | {'msg':'m','a':{'b':'tulip'}}
+                    a.pin          | nested=true rename.z=a    | {'msg':'m','z':{'pin':'tulip'}}
+                    pin            | nested=true keys=lowercase| {'msg':'m','a':{'Pin':'tulip'}}
+                    pin            | nested=true               | {'msg':{'pin':'tulip'},'resource':{'a':{'pin':'tulip'}}}
+                    pin            | nested=true               | {'msg':'{\\'a\\':[{\\'pin\\':\\'tulip\\'}]}'}
+                    msg.pin        | nested=true               | {'msg':{'pin':'tulip'}}
+                    resource.pin   | nested=true               | {'msg':'m','resource':{'pin':'tulip'}}
+                    pin            | nested=false              | {'log':'{\\'level\\':\\'info\\',\\'pin\\':\\'tulip\\'}\\n'}
+                    pin            | nested=false              | {'log':'{\\'msg\\':\\'m\\',\\'p\\\\u0069n\\':\\'tulip\\'}'}
+                    pin            | nested=false              | {'log':'{\\'pin\\':\\'tulip\\'}','msg':'m','pin':'tulip'}
+                    pin            | nested=false              | {'event':{'line':'{\\'level\\':30,\\'pin\\':\\'tulip\\'}'}}
+                    pin            | nested=false              | {'log':'{\\'a\\':1,\\'pin\\':\\'tulip and so o'}
+                    pin            | nested=false              | {'msg':'{\\'log\\':\\'{\\\\\\'pin\\\\\\':\\\\\\'tulip\\\\\\'}\\'}'}
+                    card.pin       | rename.code=card.pin      | {'log':'{\\'level\\':\\'info\\',\\'code\\':\\'tulip\\'}'}
+                    pin            | nested=false              | {'log':'end of a text\\',\\'pin\\':\\'tulip\\'}'}
+                    pin            | nested=false              | NOW stdout F {'a':1,'pin':'tulip'}
+                    pin            | nested=false              | {'log':'{\\'pin\\':\\'tulip\\'}','log_processed':{'pin':'tulip'}}
+                    log_processed.pin | nested=true            | {'log_processed':{'pin':'tulip'}}
+                    pin            | nested=false              | {'pin':'tulip','logEvents':[{'message':'{\\'pin\\':\\'tulip\\'}'}]}
+                    user.pin       | nested=true               | {'Records':[{'eventVersion':'1','user':{'pin':'tulip'}}]}
+                    Records.pin    | nested=true               | {'Records':[{'eventVersion':'1','pin':'tulip'}]}
+                    records        | nested=false              | {'records':[{'resourceId':'tulip'}]}
+                    pin            | nested=true               | {'msg':'INFO req {\\'pin\\':\\'tulip\\'} took 3ms'}
+                    a.pin          | nested=true               | {'msg':'m','b':['got {\\'a\\':{\\'pin\\':\\'tulip\\'}}.']}
+                    msg.pin        | nested=true               | {'msg':'got {\\'pin\\':\\'tulip\\'}.'}
+                    pin            | nested=true               | {'msg':'m','a':'\\'{\\\\\\'pin\\\\\\':\\\\\\'tulip\\\\\\'}\\''}
+                    pin            | nested=true               | {'log':'NOW stdout P {\\'pin\\':\\'tulip\\',\\'a\\':\\'b'}
+                    pin            | nested=true               | NOW stdout F text','pin':'tulip','a':'b
+                    body           | nested=false              | {'body':'tulip'}
+                    error          | nested=false              | {'error':{'message':'tulip'}}
+                    message        | nested=true               | {'fields':{'message':'tulip'}}
+                    service        | nested=false              | {'msg':'m','service':'tulip'}
+                    service.name   | nested=false              | {'msg':'m','service':'tulip'}
+                    level          | nested=false              | {'msg':'m','level':'tulip'}
+                    """)
     void aListedValueIsInNoRowAndInNoLetter(String key, String others, String written) throws Exception {
         String line = written.replace("NOW", Instant.ofEpochSecond(0, DoorFixture.TIME).toString());
         for (String rule : List.of("drop=" + key, "hash=" + key)) {
@@ -123,9 +124,11 @@ class SecretsTest {
     void unlistedAttributesStayAsTheyWereSent() throws Exception {
         rules("drop=pin,head.token hash=mail nested=true");
 
-        Map<String, Object> row = store(Encoding.NDJSON, """
-                {'msg':{'pin':1,'z':[{'mail':'tulip','pin':2},{'mail':null}]},'card.pin':'x','head':{'token':3,'v':4},\
-                'tail':{'token':5},'raw':'{ \\'pin\\': [1, {}], \\'a\\': 1.50, \\'mail\\': \\'tulip\\', \\'pin\\': 2 }'}""").getFirst();
+        Map<String, Object> row = store(Encoding.NDJSON,
+                """
+                        {'msg':{'pin':1,'z':[{'mail':'tulip','pin':2},{'mail':null}]},'card.pin':'x','head':{'token':3,'v':4},\
+                        'tail':{'token':5},'raw':'{ \\'pin\\': [1, {}], \\'a\\': 1.50, \\'mail\\': \\'tulip\\', \\'pin\\': 2 }'}""")
+                .getFirst();
 
         assertThat(row.get("body")).isEqualTo(json("{'z':[{'mail':'" + hash(SECRET) + "'},{'mail':null}]}"));
         assertThat(row.get("attributes")).isEqualTo(Map.of(
@@ -149,7 +152,8 @@ class SecretsTest {
     void aServiceThatIsHashedFillsItsColumn() throws Exception {
         rules("hash=service.name");
 
-        assertThat(store(Encoding.NDJSON, "{'service.name':'tulip'}").getFirst().get("service_name")).isEqualTo(hash(SECRET));
+        assertThat(store(Encoding.NDJSON, "{'service.name':'tulip'}").getFirst().get("service_name"))
+                .isEqualTo(hash(SECRET));
     }
 
     @Test
@@ -169,8 +173,9 @@ class SecretsTest {
     @Test
     void everyListOfASpanIsSearched() throws Exception {
         rules("drop=pin nested=true");
-        String list = "'attributes':[{'key':'a','value':{'kvlistValue':{'values':[{'key':'pin','value':{'stringValue':'tulip'}}]}}},"
-                + "{'key':'b','value':{'stringValue':'{\\'pin\\':\\'tulip\\'}'}}]";
+        String list =
+                "'attributes':[{'key':'a','value':{'kvlistValue':{'values':[{'key':'pin','value':{'stringValue':'tulip'}}]}}},"
+                        + "{'key':'b','value':{'stringValue':'{\\'pin\\':\\'tulip\\'}'}}]";
         String ids = "'traceId':'" + "12".repeat(16) + "','spanId':'" + "34".repeat(8) + "',";
         String request = ("{'resourceSpans':[{'resource':{%1$s},'scopeSpans':[{'scope':{%1$s},'spans':[{%2$s'name':'s',"
                 + "'status':{'message':'400 {\\'pin\\':\\'tulip\\'}'},"
@@ -282,7 +287,8 @@ class SecretsTest {
         rules("drop=msg,pin nested=true");
 
         for (String member : List.of("'msg':'a'", "'msg':'b'", "'a':'x {\\'pin\\':1} y'", "'a':'x {\\'pin\\':2} y'")) {
-            String lines = "{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + "," + member + "}";
+            String lines =
+                    "{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + "," + member + "}";
             store(Encoding.NDJSON, lines);
             store(Encoding.NDJSON, lines);
         }
@@ -293,7 +299,8 @@ class SecretsTest {
     @Test
     void aRequestIsRecognisedAfterNestedRulesHaveChanged() throws Exception {
         // Two exact times identify the request.
-        byte[] line = json("{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + ",'log':'{\\'level\\':30,\\'pin\\':1}',"
+        byte[] line = json("{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001)
+                + ",'log':'{\\'level\\':30,\\'pin\\':1}',"
                 + "'a':{'pin':1,'mail':[2],'raw':'{\\'pin\\':1}'}}").getBytes(UTF_8);
         export(Signal.LOGS, Encoding.NDJSON, line);
         Batch before = door.batches.getFirst();
@@ -316,17 +323,20 @@ class SecretsTest {
 
         assertThat(answer.notice()).isNotEmpty();
         assertThat((String) rows(Signal.LOGS).getFirst().get("body")).hasSize(1 << 20).doesNotContain(":1}");
-        assertThat(store(Encoding.NDJSON, "{'a':[]}\n{'a':" + many + "}").getLast().get("attributes")).isEqualTo(Map.of());
+        assertThat(store(Encoding.NDJSON, "{'a':[]}\n{'a':" + many + "}").getLast().get("attributes"))
+                .isEqualTo(Map.of());
     }
 
     @Test
     void equalValuesUnderAnOldAndAStableNameBecomeOneAttribute() throws Exception {
         rules("semantic_conventions=true");
-        String equal = "{'http.method':'PUT','http.request.method':'PUT','http.status_code':201,'http.response.status_code':201}\n";
+        String equal =
+                "{'http.method':'PUT','http.request.method':'PUT','http.status_code':201,'http.response.status_code':201}\n";
         String different = equal.replaceFirst("201", "202");
         Map<String, String> one = Map.of("http.request.method", "PUT", "http.response.status_code", "201");
         Map<String, String> two =
-                Map.of("http.request.method", "PUT", "http.response.status_code", "201", "http.response.status_code#2", "202");
+                Map.of("http.request.method", "PUT", "http.response.status_code", "201", "http.response.status_code#2",
+                        "202");
 
         for (int request = 0; request < 3; request++) {
             assertThat(store(Encoding.NDJSON, equal + different + different + equal))

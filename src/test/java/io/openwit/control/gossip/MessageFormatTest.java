@@ -13,8 +13,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class MessageFormatTest {
-    /// One message of each kind, as the first release with gossip has sent it: its qualifier and its bytes. Nodes of two
-    /// releases run side by side during an upgrade.
+    /// One message of each kind, as the first release with gossip has sent it: its qualifier and its bytes. Nodes of
+    /// two releases run side by side during an upgrade.
     private static final Path RECORDED = Path.of("src/test/resources/golden/gossip-messages.v1.txt");
 
     private static List<String> recorded() throws IOException {

@@ -173,8 +173,7 @@ class TokensTest {
                 .isInstanceOf(MistakenFileException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(":1: ");
-        assertThatThrownBy(() ->
-                        TokenFile.open(dir.resolve("none"), TokensTest::parse, clocks, telemetry))
+        assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), TokensTest::parse, clocks, telemetry))
                 .isInstanceOf(MistakenFileException.class)
                 .hasMessageContaining("none");
     }
@@ -184,10 +183,10 @@ class TokensTest {
         Token one = new Token("a", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null);
 
         assertThatThrownBy(() -> new TokenSet(List.of(
-                        one, new Token("a", Token.sha256Of("other"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
+                one, new Token("a", Token.sha256Of("other"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
                 .hasMessageContaining("the id a");
         assertThatThrownBy(() -> new TokenSet(List.of(
-                        one, new Token("b", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
+                one, new Token("b", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
                 .hasMessageContaining("a and b");
     }
 
@@ -214,9 +213,9 @@ class TokensTest {
         assertThat(refusal(authenticator, Map.of("authorization", "Bearer wrong"), Signal.LOGS))
                 .isEqualTo(Refusal.UNAUTHENTICATED);
         assertThat(refusal(
-                        authenticator,
-                        Map.of("authorization", "Bearer secret-1", "x-openwit-tenant", "other"),
-                        Signal.LOGS))
+                authenticator,
+                Map.of("authorization", "Bearer secret-1", "x-openwit-tenant", "other"),
+                Signal.LOGS))
                 .isEqualTo(Refusal.FORBIDDEN);
         assertThat(refusal(authenticator, Map.of("authorization", "Bearer secret-1"), Signal.METRICS))
                 .isEqualTo(Refusal.FORBIDDEN);
@@ -247,8 +246,8 @@ class TokensTest {
         Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), "x-auth-token");
 
         assertThat(authenticator.authenticate(certified("", Map.of()), Signal.LOGS))
-                .isInstanceOfSatisfying(Authentication.Refused.class, refused ->
-                        assertThat(refused.outcome().detail()).startsWith("the client certificate has no common name"));
+                .isInstanceOfSatisfying(Authentication.Refused.class, refused -> assertThat(refused.outcome().detail())
+                        .startsWith("the client certificate has no common name"));
     }
 
     @Test
@@ -267,7 +266,7 @@ class TokensTest {
                 new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), "x-auth-token");
 
         assertThat(authenticator.authenticate(
-                        certified("acme", Map.of("authorization", "Bearer secret-2")), Signal.LOGS))
+                certified("acme", Map.of("authorization", "Bearer secret-2")), Signal.LOGS))
                 .isInstanceOfSatisfying(
                         Known.class,
                         known -> assertThat(known.caller().tenant()).isEqualTo(new TenantId("other")));

@@ -142,8 +142,9 @@ class PermitsTest {
     }
 
     private static byte[] jsonOf(int bodyBytes) {
-        return ("{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"body\":{\"stringValue\":\"" + "a".repeat(bodyBytes)
-                        + "\"}}]}]}]}")
+        return ("{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"body\":{\"stringValue\":\""
+                + "a".repeat(bodyBytes)
+                + "\"}}]}]}]}")
                 .getBytes(UTF_8);
     }
 

@@ -27,6 +27,7 @@ class StableNamesTest {
     /// `db.system` is `mssql` where `db.system.name` is `microsoft.sql_server`.
     @Test
     void attributesWhoseValuesHaveChangedKeepTheirNames() {
-        assertThat(TABLE).doesNotContainKeys("db.system", "net.transport", "http.flavor", "code.function", "http.target");
+        assertThat(TABLE).doesNotContainKeys("db.system", "net.transport", "http.flavor", "code.function",
+                "http.target");
     }
 }

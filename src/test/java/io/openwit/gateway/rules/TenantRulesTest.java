@@ -123,11 +123,12 @@ class TenantRulesTest {
     @Test
     void requestsInJsonAndLinesFollowTheSameRules() throws Exception {
         door.rules = rules(STATUS, SECRETS);
-        String json = """
-                {"resourceLogs":[{"scopeLogs":[{"logRecords":[
-                {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"200"}},{"key":"password","value":{"stringValue":"p"}}]},
-                {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"many"}}]}]}]}]}"""
-                .formatted(DoorFixture.TIME, DoorFixture.TIME);
+        String json =
+                """
+                        {"resourceLogs":[{"scopeLogs":[{"logRecords":[
+                        {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"200"}},{"key":"password","value":{"stringValue":"p"}}]},
+                        {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"many"}}]}]}]}]}"""
+                        .formatted(DoorFixture.TIME, DoorFixture.TIME);
         String lines = """
                 {"time":%d,"message":"a","status":"404","user":"ann"}
                 {"time":%d,"message":"b"}

@@ -101,7 +101,8 @@ class NothingUnderstoodTest {
         assertThat(explain(Signal.METRICS, request, false, ""))
                 .isEqualTo("no rows were found in this request of metrics; fields that were not understood: 7, 15");
         assertThat(explain(Signal.METRICS, new byte[0], false, "message, ts"))
-                .isEqualTo("no rows were found in this request of metrics; fields that were not understood: message, ts");
+                .isEqualTo(
+                        "no rows were found in this request of metrics; fields that were not understood: message, ts");
     }
 
     @Test
@@ -110,7 +111,8 @@ class NothingUnderstoodTest {
             assertThat(explain(signal, new byte[0], false, "")).isEmpty();
         }
         assertThat(explain(Signal.LOGS, logs().toByteArray(), false, "")).isEmpty();
-        assertThat(explain(Signal.METRICS, metrics(Metric.newBuilder().setName("no points").build()).toByteArray(), false, ""))
+        assertThat(explain(Signal.METRICS, metrics(Metric.newBuilder().setName("no points").build()).toByteArray(),
+                false, ""))
                 .isEmpty();
     }
 

@@ -60,11 +60,12 @@ class JsonTranscoderTest {
 
     @Test
     void theExamplesOfTheSpecificationAreRead() throws Exception {
-        Span span = span("""
-                {"traceId":"5B8EFFF798038103D269B633813FC60C","spanId":"EEE19B7EC3C1B174","parentSpanId":"eee19b7ec3c1b173",
-                 "name":"I'm a server span","startTimeUnixNano":"1544712660000000000","endTimeUnixNano":1544712661000000000,
-                 "kind":2,"flags":257,"attributes":[{"key":"my.span.attr","value":{"stringValue":"some value"}}],
-                 "status":{"code":1}}""");
+        Span span =
+                span("""
+                        {"traceId":"5B8EFFF798038103D269B633813FC60C","spanId":"EEE19B7EC3C1B174","parentSpanId":"eee19b7ec3c1b173",
+                         "name":"I'm a server span","startTimeUnixNano":"1544712660000000000","endTimeUnixNano":1544712661000000000,
+                         "kind":2,"flags":257,"attributes":[{"key":"my.span.attr","value":{"stringValue":"some value"}}],
+                         "status":{"code":1}}""");
 
         assertThat(span.getTraceId()).isEqualTo(ByteString.fromHex("5b8efff798038103d269b633813fc60c"));
         assertThat(span.getParentSpanId()).isEqualTo(ByteString.fromHex("eee19b7ec3c1b173"));
@@ -94,7 +95,7 @@ class JsonTranscoderTest {
         assertThat(log.toBuilder().clearBody().build()).isEqualTo(LogRecord.getDefaultInstance());
         for (String kind : List.of("stringValue", "intValue", "doubleValue")) {
             assertThat(log("{\"attributes\":[{\"key\":\"k\",\"value\":{\"" + kind + "\":null}}]}")
-                            .getAttributes(0))
+                    .getAttributes(0))
                     .isEqualTo(KeyValue.newBuilder().setKey("k").setValue(AnyValue.getDefaultInstance()).build());
         }
     }
@@ -111,8 +112,8 @@ class JsonTranscoderTest {
     @Test
     void aFewUnknownNamesAreKeptToTellTheClient() throws Exception {
         byte[] json = ("{\"message\":\"hello\",\"resourceLogs\":[{\"level\":{\"inner\":1}},{\"level\":2}],\""
-                        + "n".repeat(99)
-                        + "\":0,\"\\u0074s\":1,\"five\":5,\"six\":6}")
+                + "n".repeat(99)
+                + "\":0,\"\\u0074s\":1,\"five\":5,\"six\":6}")
                 .getBytes(UTF_8);
 
         transcoder.toProtobuf(Signal.LOGS, json, 0, json.length, sink);
@@ -172,8 +173,8 @@ class JsonTranscoderTest {
             assertThat(log("{\"attributes\":[" + number + "]}").getAttributes(0).getValue())
                     .isEqualTo(AnyValue.newBuilder().setIntValue(7).build());
             assertThat(log("{\"attributes\":[" + number.replace("intValue", "doubleValue") + "]}")
-                            .getAttributes(0)
-                            .getValue())
+                    .getAttributes(0)
+                    .getValue())
                     .isEqualTo(AnyValue.newBuilder().setDoubleValue(7).build());
         }
     }
@@ -224,7 +225,8 @@ class JsonTranscoderTest {
     @ParameterizedTest
     @CsvSource({
         "1.5, 1.5", "\"-0.1\", -0.1", "\"NaN\", NaN", "\"Infinity\", Infinity", "\"-Infinity\", -Infinity",
-        "1e308, 1e308", "5e-324, 5e-324", "1e-999999, 0", "1e-99999999999, 0", "123456789012345678901234567890, 123456789012345678901234567890",
+        "1e308, 1e308", "5e-324, 5e-324", "1e-999999, 0", "1e-99999999999, 0",
+        "123456789012345678901234567890, 123456789012345678901234567890",
         "0.30000000000000004, 0.30000000000000004", "-0, -0.0", "-0.0, -0.0", "1E+2, 100"
     })
     void aFloatIsANumberOrAString(String json, double value) throws Exception {
@@ -373,7 +375,8 @@ class JsonTranscoderTest {
         ByteString text = ByteString.EMPTY;
         String[] parts = json.split("~");
         for (int i = 0; i < parts.length; i++) {
-            text = i == 0 ? ByteString.copyFromUtf8(parts[i]) : text.concat(bad).concat(ByteString.copyFromUtf8(parts[i]));
+            text = i == 0 ? ByteString.copyFromUtf8(parts[i])
+                    : text.concat(bad).concat(ByteString.copyFromUtf8(parts[i]));
         }
         sink.clear();
         transcoder.toProtobuf(signal, text.toByteArray(), 0, text.size(), sink);
@@ -418,7 +421,8 @@ class JsonTranscoderTest {
         String accepted = "{\"body\":" + nestedBody(64) + "}";
 
         assertThat(log(accepted).getBody()).isEqualTo(deepest);
-        assertThatThrownBy(() -> log("{\"body\":" + nestedBody(65) + "}")).isInstanceOf(MalformedRequestException.class);
+        assertThatThrownBy(() -> log("{\"body\":" + nestedBody(65) + "}"))
+                .isInstanceOf(MalformedRequestException.class);
         assertThatThrownBy(() -> log("{\"body\":" + nestedBody(10_000) + "}"))
                 .isInstanceOf(MalformedRequestException.class);
         log("{\"attributes\":[{\"key\":\"a\",\"value\":" + nestedBody(64) + "}]}");
@@ -427,7 +431,8 @@ class JsonTranscoderTest {
         log("{\"x\":" + "[".repeat(64) + "]".repeat(64) + "}");
         assertThatThrownBy(() -> log("{\"x\":" + "[".repeat(65) + "]".repeat(65) + "}"))
                 .isInstanceOf(MalformedRequestException.class);
-        assertThatThrownBy(() -> log("{\"x\":" + "{\"a\":".repeat(1_000_000))).isInstanceOf(MalformedRequestException.class);
+        assertThatThrownBy(() -> log("{\"x\":" + "{\"a\":".repeat(1_000_000)))
+                .isInstanceOf(MalformedRequestException.class);
     }
 
     private static String nestedBody(int depth) {
@@ -437,8 +442,10 @@ class JsonTranscoderTest {
     @Test
     void aMegabyteOfDigitsIsRefusedAtOnce() {
         String digits = "7".repeat(1 << 20);
-        for (String number : new String[] {digits, "0." + digits, "1e" + digits, "\"" + digits + "\"", "1e-" + digits}) {
-            assertThatThrownBy(() -> log("{\"timeUnixNano\":" + number + "}")).isInstanceOf(MalformedRequestException.class);
+        for (String number : new String[] {digits, "0." + digits, "1e" + digits, "\"" + digits + "\"",
+            "1e-" + digits}) {
+            assertThatThrownBy(() -> log("{\"timeUnixNano\":" + number + "}"))
+                    .isInstanceOf(MalformedRequestException.class);
             assertThatThrownBy(() -> log("{\"body\":{\"doubleValue\":" + number + "}}"))
                     .isInstanceOf(MalformedRequestException.class);
         }
@@ -468,10 +475,12 @@ class JsonTranscoderTest {
     @Test
     void theProtobufIsNeverLongerThanFourTimesTheJson() throws Exception {
         String zeros = "0,".repeat(100_000) + "0";
-        String numbers = """
-                {"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"histogram":{"dataPoints":[{"bucketCounts":[%s]}]}}]}]}]}"""
-                .formatted(zeros);
-        assertThat(growth(Signal.METRICS, numbers)).isBetween(0.99 * JsonTranscoder.MAX_GROWTH, 1.0 * JsonTranscoder.MAX_GROWTH);
+        String numbers =
+                """
+                        {"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"histogram":{"dataPoints":[{"bucketCounts":[%s]}]}}]}]}]}"""
+                        .formatted(zeros);
+        assertThat(growth(Signal.METRICS, numbers)).isBetween(0.99 * JsonTranscoder.MAX_GROWTH,
+                1.0 * JsonTranscoder.MAX_GROWTH);
         assertThat(growth(Signal.LOGS, "{\"resourceLogs\":[" + "{},".repeat(100_000) + "{}]}"))
                 .isLessThan(JsonTranscoder.MAX_GROWTH);
         for (Signal signal : Signal.values()) {
@@ -591,10 +600,10 @@ class JsonTranscoderTest {
                 {"asInt":"0"},{"asDouble":0},{}]}}]}]}]}""");
 
         assertThat(request.getResourceMetrics(0)
-                        .getScopeMetrics(0)
-                        .getMetrics(0)
-                        .getGauge()
-                        .getDataPointsList())
+                .getScopeMetrics(0)
+                .getMetrics(0)
+                .getGauge()
+                .getDataPointsList())
                 .extracting(NumberDataPoint::getValueCase)
                 .containsExactly(
                         NumberDataPoint.ValueCase.AS_INT,

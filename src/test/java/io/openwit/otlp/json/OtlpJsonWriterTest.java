@@ -72,7 +72,8 @@ class OtlpJsonWriterTest {
         ByteString second = body(AnyValue.newBuilder().setArrayValue(strings("b")).build());
 
         assertThat(json(Signal.LOGS, logs(first.concat(second)).toByteArray()))
-                .isEqualTo(record("\"body\":{\"arrayValue\":{\"values\":[{\"stringValue\":\"a\"},{\"stringValue\":\"b\"}]}}"));
+                .isEqualTo(record(
+                        "\"body\":{\"arrayValue\":{\"values\":[{\"stringValue\":\"a\"},{\"stringValue\":\"b\"}]}}"));
     }
 
     @Example

@@ -40,15 +40,18 @@ class NdjsonTranscoderTest {
 
     private static Map<String, String> attributes(List<KeyValue> attributes) {
         return attributes.stream().collect(Collectors.toMap(
-                KeyValue::getKey, attribute -> TextFormat.printer().emittingSingleLine(true).printToString(attribute.getValue()).strip()));
+                KeyValue::getKey, attribute -> TextFormat.printer().emittingSingleLine(true)
+                        .printToString(attribute.getValue()).strip()));
     }
 
     @Test
     void membersWithANameOfTheirOwnBecomeWhatTheySay() throws Exception {
-        ResourceLogs logs = read("""
-                {"time":"2026-01-01T00:00:00.5Z","level":"WARN","message":"hot","trace_id":"0102030405060708090a0b0c0d0e0f10","span_id":"0102030405060708",\
-                "service":"shop","resource":{"host.name":"h1"},"n":7,"ratio":0.5,"ok":true,"none":null,"tags":["a",1],"nested":{"k":"v"}}
-                """).getFirst();
+        ResourceLogs logs =
+                read("""
+                        {"time":"2026-01-01T00:00:00.5Z","level":"WARN","message":"hot","trace_id":"0102030405060708090a0b0c0d0e0f10","span_id":"0102030405060708",\
+                        "service":"shop","resource":{"host.name":"h1"},"n":7,"ratio":0.5,"ok":true,"none":null,"tags":["a",1],"nested":{"k":"v"}}
+                        """)
+                        .getFirst();
 
         LogRecord record = logs.getScopeLogs(0).getLogRecords(0);
         assertThat(record.getTimeUnixNano()).isEqualTo(1_767_225_600_500_000_000L);
@@ -69,7 +72,8 @@ class NdjsonTranscoderTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.005", "20261222", "202612220439", "20261222043903", "20261222043903123", "20261222043903123456", "99999999999999999999.5"})
+    @ValueSource(strings = {"0.005", "20261222", "202612220439", "20261222043903", "20261222043903123",
+        "20261222043903123456", "99999999999999999999.5"})
     void aNumberThatIsNoTimeIsAnAttribute(String written) throws Exception {
         LogRecord record = record("{\"timestamp\":" + written + ",\"level\":99999999999999999999}");
 
@@ -93,7 +97,8 @@ class NdjsonTranscoderTest {
 
     @Test
     void aKnownFieldWithAnUnusableValueBecomesAnAttribute() throws Exception {
-        LogRecord record = record("{\"time\":\"yesterday\",\"trace_id\":\"xyz\",\"span_id\":\"010203040506070g\",\"level\":{\"a\":1},\"service\":3,\"message\":\"a\",\"body\":\"b\"}");
+        LogRecord record = record(
+                "{\"time\":\"yesterday\",\"trace_id\":\"xyz\",\"span_id\":\"010203040506070g\",\"level\":{\"a\":1},\"service\":3,\"message\":\"a\",\"body\":\"b\"}");
 
         assertThat(record.getTimeUnixNano()).isZero();
         assertThat(record.getTraceId().isEmpty()).isTrue();
@@ -153,9 +158,11 @@ class NdjsonTranscoderTest {
 
     @Test
     void aLineThatWasCutOffDoesNotTakeTheNextOneWithIt() throws Exception {
-        for (String cut : List.of("{", "{\"a\"", "{\"a\":", "{\"a\":\"b", "{\"a\":[", "{\"a\":[1,", "{\"a\":1", "{\"a\":1,", "{\"a\":{")) {
+        for (String cut : List.of("{", "{\"a\"", "{\"a\":", "{\"a\":\"b", "{\"a\":[", "{\"a\":[1,", "{\"a\":1",
+                "{\"a\":1,", "{\"a\":{")) {
             result.clear();
-            assertThat(bodies("{\"msg\":\"a\"}\n" + cut + "\n{\"msg\":\"b\"}\n{\"msg\":\"c\"}")).as(cut).containsExactly("a", "b", "c");
+            assertThat(bodies("{\"msg\":\"a\"}\n" + cut + "\n{\"msg\":\"b\"}\n{\"msg\":\"c\"}")).as(cut)
+                    .containsExactly("a", "b", "c");
             assertThat(result.firstReason()).as(cut).startsWith("line 2 is not a JSON object");
             assertThat(result.rejected()).as(cut).isEqualTo(1);
         }
@@ -176,20 +183,24 @@ class NdjsonTranscoderTest {
     /// The Collector writes such lines to files.
     @Test
     void aLineThatIsAnOtlpRequestIsReadAsSuch() throws Exception {
-        String otlp = "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"severityNumber\":9,\"body\":{\"stringValue\":\"b\"}}]}]}]}";
+        String otlp =
+                "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{\"severityNumber\":9,\"body\":{\"stringValue\":\"b\"}}]}]}]}";
 
-        assertThat(bodies("{\"msg\":\"a\"}\n" + otlp + "\n" + otlp.replace("resourceLogs", "resource_logs") + "\n{\"msg\":\"c\"}"))
+        assertThat(bodies("{\"msg\":\"a\"}\n" + otlp + "\n" + otlp.replace("resourceLogs", "resource_logs")
+                + "\n{\"msg\":\"c\"}"))
                 .containsExactly("a", "b", "b", "c");
         assertThat(result.rejected()).isZero();
 
-        assertThat(bodies("{\"resourceLogs\":[{\"scopeLogs\":7}]}\n{\"resourceSpans\":[]}\n{\"msg\":\"a\"}")).containsExactly("a");
+        assertThat(bodies("{\"resourceLogs\":[{\"scopeLogs\":7}]}\n{\"resourceSpans\":[]}\n{\"msg\":\"a\"}"))
+                .containsExactly("a");
         assertThat(result.rejected()).isEqualTo(2);
         assertThat(result.firstReason()).startsWith("line 1 is not an OTLP request");
     }
 
     @Test
     void aLongLineThatIsNoObjectIsOneRejectedRow() throws Exception {
-        assertThat(bodies("[" + "1,".repeat(NdjsonTranscoder.MAX_LINE_BYTES) + "1]\n{\"msg\":\"a\"}")).containsExactly("a");
+        assertThat(bodies("[" + "1,".repeat(NdjsonTranscoder.MAX_LINE_BYTES) + "1]\n{\"msg\":\"a\"}"))
+                .containsExactly("a");
         assertThat(result.rejected()).isEqualTo(1);
     }
 
@@ -210,7 +221,8 @@ class NdjsonTranscoderTest {
     @Test
     void mutatedLinesDoNoHarm() throws Exception {
         SplittableRandom random = new SplittableRandom(20261217);
-        String line = "{\"time\":1767225600,\"level\":\"info\",\"body\":{\"a\":[1,2.5,null,true]},\"trace_id\":\"0102030405060708090a0b0c0d0e0f10\",\"service\":\"s\",\"x\":\"\\u00e4\\n\"}\n";
+        String line =
+                "{\"time\":1767225600,\"level\":\"info\",\"body\":{\"a\":[1,2.5,null,true]},\"trace_id\":\"0102030405060708090a0b0c0d0e0f10\",\"service\":\"s\",\"x\":\"\\u00e4\\n\"}\n";
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder(line.repeat(2));
             for (int change = random.nextInt(6); change > 0; change--) {

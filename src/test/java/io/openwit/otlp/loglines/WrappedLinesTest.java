@@ -49,13 +49,13 @@ class WrappedLinesTest {
     @ValueSource(booleans = {false, true})
     void thePiecesOfEachStreamAreJoined(boolean isPlain) throws Exception {
         assertThat(rows(isPlain, """
-                        2026-03-01T10:00:01Z stdout P {'level':'error','ms
-                        2026-03-01T10:00:02Z stderr P one
-                        2026-03-01T10:00:03Z stdout P g':'in
-                        2026-03-01T10:00:04Z stderr F  two
-                        2026-03-01T10:00:05Z stdout F  three'}
-                        2026-03-01T10:00:06Z stderr P open
-                        """))
+                2026-03-01T10:00:01Z stdout P {'level':'error','ms
+                2026-03-01T10:00:02Z stderr P one
+                2026-03-01T10:00:03Z stdout P g':'in
+                2026-03-01T10:00:04Z stderr F  two
+                2026-03-01T10:00:05Z stdout F  three'}
+                2026-03-01T10:00:06Z stderr P open
+                """))
                 .containsExactly(
                         "2026-03-01T10:00:02Z|0|one two|stream=stderr",
                         "2026-03-01T10:00:01Z|17|in three|stream=stdout",
@@ -80,40 +80,45 @@ class WrappedLinesTest {
 
         List<LogRecord> records = records(false, piece.repeat(200));
 
-        assertThat(records).hasSize(4).allMatch(each -> each.getSerializedSize() < CriLines.MAX_JOINED_BYTES + (20 << 10));
-        assertThat(records.stream().mapToInt(each -> each.getBody().getStringValue().length()).sum()).isEqualTo(200 << 14);
+        assertThat(records).hasSize(4)
+                .allMatch(each -> each.getSerializedSize() < CriLines.MAX_JOINED_BYTES + (20 << 10));
+        assertThat(records.stream().mapToInt(each -> each.getBody().getStringValue().length()).sum())
+                .isEqualTo(200 << 14);
     }
 
     @Test
     void linesThatOnlyResembleThoseOfARuntimeStayAsTheyAre() throws Exception {
-        String others = "2026-03-01T10:00:01Z stdout Full\n2026-13-01T10:00:01Z stdout F x\n2026-03-01T10:00:01Z INFO F x\n";
+        String others =
+                "2026-03-01T10:00:01Z stdout Full\n2026-13-01T10:00:01Z stdout F x\n2026-03-01T10:00:01Z INFO F x\n";
 
         assertThat(rows(true, others + "2026-03-01T10:00:02Z stdout F y\nlast"))
                 .extracting(row -> row.split("\\|", -1)[2])
                 .containsExactly(
-                        "2026-03-01T10:00:01Z stdout Full", "2026-13-01T10:00:01Z stdout F x", "2026-03-01T10:00:01Z INFO F x", "y", "last");
+                        "2026-03-01T10:00:01Z stdout Full", "2026-13-01T10:00:01Z stdout F x",
+                        "2026-03-01T10:00:01Z INFO F x", "y", "last");
         assertThat(rows(false, others)).isEmpty();
         assertThat(result.rejected()).isEqualTo(3);
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = ';', quoteCharacter = '`', textBlock = """
-            {'date':1772359201,'log_processed':{'level':'warn','msg':'m','a':'1'},'b':'2'} ; 2026-03-01T10:00:01Z|13|m|b=2 a=1
-            {'log':'raw','log_processed':{'msg':'m','time':1772359202}}                    ; 2026-03-01T10:00:02Z|0|m|log=raw
-            {'log_processed':'a text','msg':'m'}                                           ; -|0|m|log_processed=a text
-            {'event_timestamp':'1772359203','firewall_name':'f'}                           ; 2026-03-01T10:00:03Z|0||firewall_name=f
-            {'Records':[{'eventTime':'2026-03-01T10:00:04Z','eventName':'Stop'}]}          ; 2026-03-01T10:00:04Z|0||eventName=Stop
-            {'records':[{'time':'2026-03-01T10:00:05.0000000Z','level':'Error'}]}          ; 2026-03-01T10:00:05Z|17||
-            {'entries':[{'logName':'l','severity':'INFO','textPayload':'m'}],'next':'n'}   ; -|9|m|next=n logName=l
-            {'kind':'EventList','items':[{'auditID':'1','stageTimestamp':1772359206}]}     ; 2026-03-01T10:00:06Z|0||kind=EventList auditID=1
-            {'msg':'saved','records':[{'time':1772359201},{'time':1772359202}]}            ; -|0|saved|records=
-            {'note':'saved','records':[{'time':1772359201},{'time':1772359202}]}           ; -|0||note=saved records=
-            {'records':[{'time':1772359201},{'time':1772359202}],'ts':1772359203}          ; 2026-03-01T10:00:03Z|0||records=
-            {'hub':'h','records':[{'time':1772359201,'resourceId':'r'}]}                   ; 2026-03-01T10:00:01Z|0||hub=h resourceId=r
-            {'items':[{'time':1772359201},{'time':1772359202}]}                            ; -|0||items=
-            {'records':[{'time':1772359201},7]}                                            ; -|0||records=
-            {'logEvents':[]}                                                               ; -|0||logEvents=
-            """)
+    @CsvSource(delimiter = ';', quoteCharacter = '`',
+            textBlock = """
+                    {'date':1772359201,'log_processed':{'level':'warn','msg':'m','a':'1'},'b':'2'} ; 2026-03-01T10:00:01Z|13|m|b=2 a=1
+                    {'log':'raw','log_processed':{'msg':'m','time':1772359202}}                    ; 2026-03-01T10:00:02Z|0|m|log=raw
+                    {'log_processed':'a text','msg':'m'}                                           ; -|0|m|log_processed=a text
+                    {'event_timestamp':'1772359203','firewall_name':'f'}                           ; 2026-03-01T10:00:03Z|0||firewall_name=f
+                    {'Records':[{'eventTime':'2026-03-01T10:00:04Z','eventName':'Stop'}]}          ; 2026-03-01T10:00:04Z|0||eventName=Stop
+                    {'records':[{'time':'2026-03-01T10:00:05.0000000Z','level':'Error'}]}          ; 2026-03-01T10:00:05Z|17||
+                    {'entries':[{'logName':'l','severity':'INFO','textPayload':'m'}],'next':'n'}   ; -|9|m|next=n logName=l
+                    {'kind':'EventList','items':[{'auditID':'1','stageTimestamp':1772359206}]}     ; 2026-03-01T10:00:06Z|0||kind=EventList auditID=1
+                    {'msg':'saved','records':[{'time':1772359201},{'time':1772359202}]}            ; -|0|saved|records=
+                    {'note':'saved','records':[{'time':1772359201},{'time':1772359202}]}           ; -|0||note=saved records=
+                    {'records':[{'time':1772359201},{'time':1772359202}],'ts':1772359203}          ; 2026-03-01T10:00:03Z|0||records=
+                    {'hub':'h','records':[{'time':1772359201,'resourceId':'r'}]}                   ; 2026-03-01T10:00:01Z|0||hub=h resourceId=r
+                    {'items':[{'time':1772359201},{'time':1772359202}]}                            ; -|0||items=
+                    {'records':[{'time':1772359201},7]}                                            ; -|0||records=
+                    {'logEvents':[]}                                                               ; -|0||logEvents=
+                    """)
     void anObjectGivesThisRow(String line, String row) throws Exception {
         assertThat(rows(false, line)).containsExactly(row);
     }
@@ -148,7 +153,8 @@ class WrappedLinesTest {
 
     @Test
     void anEnvelopeWhoseMembersWouldBeRepeatedTooOftenStaysOneRow() throws Exception {
-        String envelope = "{'logGroup':'" + "g".repeat(100_000) + "','logEvents':[" + "{'message':'m'},".repeat(49) + "{}]}\n";
+        String envelope =
+                "{'logGroup':'" + "g".repeat(100_000) + "','logEvents':[" + "{'message':'m'},".repeat(49) + "{}]}\n";
 
         assertThat(records(false, envelope)).hasSize(50);
         assertThat(records(false, envelope.repeat(3))).hasSize(50 + 2);
@@ -175,7 +181,8 @@ class WrappedLinesTest {
         int length = isPlain
                 ? transcoder.plainToProtobuf(text, 0, text.length, out)
                 : transcoder.toProtobuf(text, 0, text.length, out, result);
-        return ExportLogsServiceRequest.parseFrom(ByteBuffer.wrap(out.array(), 0, length)).getResourceLogsList().stream()
+        return ExportLogsServiceRequest.parseFrom(ByteBuffer.wrap(out.array(), 0, length)).getResourceLogsList()
+                .stream()
                 .flatMap(resource -> resource.getScopeLogs(0).getLogRecordsList().stream())
                 .toList();
     }
@@ -185,10 +192,12 @@ class WrappedLinesTest {
         return records(isPlain, lines).stream()
                 .map(record -> String.join(
                         "|",
-                        record.getTimeUnixNano() == 0 ? "-" : Instant.ofEpochSecond(0, record.getTimeUnixNano()).toString(),
+                        record.getTimeUnixNano() == 0 ? "-"
+                                : Instant.ofEpochSecond(0, record.getTimeUnixNano()).toString(),
                         String.valueOf(record.getSeverityNumberValue()),
                         record.getBody().getStringValue().replace('"', '\''),
-                        record.getAttributesList().stream().map(WrappedLinesTest::text).collect(Collectors.joining(" "))))
+                        record.getAttributesList().stream().map(WrappedLinesTest::text)
+                                .collect(Collectors.joining(" "))))
                 .toList();
     }
 

@@ -152,7 +152,8 @@ class RedactedJsonTest {
 
     /// A search in quadratic time would take hours.
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', value = {"/", "/'", "'", "`' `", "^[1", "{'a':", "/'pin/':1,", "/u005c", "/'a':"})
+    @CsvSource(delimiter = '|', quoteCharacter = '`',
+            value = {"/", "/'", "'", "`' `", "^[1", "{'a':", "/'pin/':1,", "/u005c", "/'a':"})
     void aLongTextIsSearchedInLinearTime(String piece) {
         assertThat(redacted(spelled("'a':" + piece.repeat(500_000 / piece.length()) + " {}, 'a', 'b':{'pin':'tulip'}")))
                 .doesNotContain(SECRET);
@@ -177,7 +178,8 @@ class RedactedJsonTest {
 
     @Test
     void anyOrderOfTokensCanBeSearched() {
-        List<String> tokens = List.of("{", "}", "[", "]", ",", ":", " ", "\"", "\\", "\\\"", "\"pin\":", "\"mail\":", "\\u00", "\\\"pin\\\":", "\033[");
+        List<String> tokens = List.of("{", "}", "[", "]", ",", ":", " ", "\"", "\\", "\\\"", "\"pin\":", "\"mail\":",
+                "\\u00", "\\\"pin\\\":", "\033[");
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder();
             random.ints(random.nextInt(16), 0, tokens.size()).forEach(token -> text.append(tokens.get(token)));

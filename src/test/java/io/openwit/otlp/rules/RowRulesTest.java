@@ -56,7 +56,8 @@ class RowRulesTest {
         return new RowRules(Optional.of(new RowSchema(attributes, unknown)), false, Normalisation.NONE);
     }
 
-    private static RowRules normalisation(List<String> drop, List<String> hash, Map<String, String> rename, KeyCase keys) {
+    private static RowRules normalisation(List<String> drop, List<String> hash, Map<String, String> rename,
+            KeyCase keys) {
         return new RowRules(Optional.empty(), false, new Normalisation(drop, hash, rename, keys));
     }
 
@@ -105,7 +106,8 @@ class RowRulesTest {
     @ParameterizedTest
     @EnumSource
     void droppedAndHashedValuesAreNowhereInTheBatch(Signal signal) throws Exception {
-        RowRules rules = normalisation(List.of("password", "internal.*", "host"), List.of("user.email", "lib"), Map.of(), KeyCase.KEEP);
+        RowRules rules = normalisation(List.of("password", "internal.*", "host"), List.of("user.email", "lib"),
+                Map.of(), KeyCase.KEEP);
 
         Reading reading = read(
                 signal,
@@ -113,7 +115,8 @@ class RowRulesTest {
                 List.of(entry("password", "geheim-1"), entry("user.email", "ann@example.com"), entry("k", "v")),
                 List.of(entry("internal.id", "geheim-2"), entry("user.email", "ann@example.com")));
 
-        assertThat(reading.rows().getFirst()).containsEntry("attributes", Map.of("k", "v", "user.email", sha256("ann@example.com")));
+        assertThat(reading.rows().getFirst()).containsEntry("attributes",
+                Map.of("k", "v", "user.email", sha256("ann@example.com")));
         assertThat(reading.rows().getFirst()).containsEntry("resource", Map.of("cpus", "4", "service.name", "shop"));
         assertThat(reading.rows().getFirst()).containsEntry("scope", Map.of("lib", sha256("x")));
         assertThat(reading.rows().toString()).doesNotContain("geheim", "ann@", "h1");
@@ -147,10 +150,12 @@ class RowRulesTest {
         RowRules rules = normalisation(
                 List.of(), List.of(), Map.of("http.status_code", "http.response.statusCode"), KeyCase.SNAKE_CASE);
 
-        Reading reading = read(signal, rules, List.of(entry("http.status_code", 200), entry("userId", "u"), entry("User-Agent", "a")));
+        Reading reading = read(signal, rules,
+                List.of(entry("http.status_code", 200), entry("userId", "u"), entry("User-Agent", "a")));
 
         assertThat(reading.rows().getFirst())
-                .containsEntry("attributes", Map.of("http.response.status_code", "200", "user_agent", "a", "user_id", "u"))
+                .containsEntry("attributes",
+                        Map.of("http.response.status_code", "200", "user_agent", "a", "user_id", "u"))
                 .containsEntry("attributes_types", "iss");
     }
 
@@ -181,12 +186,18 @@ class RowRulesTest {
     @Test
     void theServiceIsFoundAfterAllRules() throws Exception {
         KeyValue k = entry("k", "v");
-        assertThat(service(normalisation(List.of(), List.of(), Map.of("service.name", "app"), KeyCase.KEEP), k)).isEqualTo("shop");
-        assertThat(service(normalisation(List.of(), List.of(), Map.of("host", "service.name"), KeyCase.KEEP), k)).isEqualTo("shop");
-        assertThat(service(normalisation(List.of("service.name"), List.of(), Map.of("host", "service.name"), KeyCase.KEEP), k)).isNull();
-        assertThat(service(normalisation(List.of(), List.of(), Map.of("service.name", "app", "host", "service.name"), KeyCase.KEEP), k)).isEqualTo("h1");
+        assertThat(service(normalisation(List.of(), List.of(), Map.of("service.name", "app"), KeyCase.KEEP), k))
+                .isEqualTo("shop");
+        assertThat(service(normalisation(List.of(), List.of(), Map.of("host", "service.name"), KeyCase.KEEP), k))
+                .isEqualTo("shop");
+        assertThat(service(
+                normalisation(List.of("service.name"), List.of(), Map.of("host", "service.name"), KeyCase.KEEP), k))
+                .isNull();
+        assertThat(service(normalisation(List.of(), List.of(), Map.of("service.name", "app", "host", "service.name"),
+                KeyCase.KEEP), k)).isEqualTo("h1");
         assertThat(service(normalisation(List.of("service.*"), List.of(), Map.of(), KeyCase.KEEP), k)).isNull();
-        assertThat(service(normalisation(List.of(), List.of("service.name"), Map.of(), KeyCase.KEEP), k)).isEqualTo(sha256("shop"));
+        assertThat(service(normalisation(List.of(), List.of("service.name"), Map.of(), KeyCase.KEEP), k))
+                .isEqualTo(sha256("shop"));
     }
 
     private static @Nullable Object service(RowRules rules, KeyValue attribute) throws Exception {
@@ -225,7 +236,8 @@ class RowRulesTest {
                 : sent.equals("2.5") ? AnyValue.newBuilder().setDoubleValue(2.5).build() : OtlpRequests.text(sent);
         RowRules rules = schema(Map.of("k", new Declared(type, false, List.of())), Unknown.KEEP);
 
-        Reading reading = read(Signal.LOGS, rules, List.of(OtlpRequests.entry("k", value)), List.of(entry("last", "row")));
+        Reading reading =
+                read(Signal.LOGS, rules, List.of(OtlpRequests.entry("k", value)), List.of(entry("last", "row")));
 
         assertThat(reading.result.rejected()).isEqualTo(stored == null ? 1 : 0);
         if (stored != null) {
@@ -251,18 +263,21 @@ class RowRulesTest {
                 List.of(entry("user", "ann"), entry("x", "y")),
                 List.of(OtlpRequests.entry("user", AnyValue.getDefaultInstance())));
 
-        assertThat(reading.rows()).extracting(row -> row.get("attributes")).isEqualTo(List.of(Map.of("user", "ann", "plan", "pro")));
+        assertThat(reading.rows()).extracting(row -> row.get("attributes"))
+                .isEqualTo(List.of(Map.of("user", "ann", "plan", "pro")));
         assertThat(reading.result.detail(RejectReason.ATTRIBUTE_VALUE))
                 .isEqualTo("attribute plan: expected one of free, pro, found another string");
         assertThat(reading.result.rejected(RejectReason.ATTRIBUTE_MISSING)).isEqualTo(2);
         assertThat(reading.result.detail(RejectReason.ATTRIBUTE_MISSING))
                 .isEqualTo("attribute user: expected string, found none; attribute user: expected string, found unset");
-        assertThat(reading.result.detail(RejectReason.ATTRIBUTE_UNKNOWN)).isEqualTo("attribute x: not declared in the schema");
+        assertThat(reading.result.detail(RejectReason.ATTRIBUTE_UNKNOWN))
+                .isEqualTo("attribute x: not declared in the schema");
     }
 
     @Test
     void rowsThatAreRejectedForDifferentReasonsAreCopiedInTheirOrder() throws Exception {
-        ReaderLimits limits = new ReaderLimits(10, 20, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
+        ReaderLimits limits =
+                new ReaderLimits(10, 20, false, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, ReaderLimits.DEPTH);
         Reading reading = new Reading(Signal.LOGS, limits);
         reading.reader.rules(schema(Map.of("n", INT), Unknown.KEEP), SeenKeys.NONE);
         ExportLogsServiceRequest request = OtlpRequests.logs(
@@ -280,7 +295,8 @@ class RowRulesTest {
         reading.result.clear();
         reading.columns.beginPart();
         reading.reader.read(
-                Signal.LOGS, body, 0, request.getSerializedSize(), Reading.ARRIVAL, new OneBatch(reading.columns), reading.result);
+                Signal.LOGS, body, 0, request.getSerializedSize(), Reading.ARRIVAL, new OneBatch(reading.columns),
+                reading.result);
         byte[] copy = new RejectedRows(limits)
                 .request(Signal.LOGS, body, 0, request.getSerializedSize(), reading.result, 1 << 20);
         List<LogRecord> sent = new ArrayList<>(request.getResourceLogs(0).getScopeLogs(0).getLogRecordsList());
@@ -307,9 +323,11 @@ class RowRulesTest {
     @Test
     void unknownAttributesCanBeDropped() throws Exception {
         Reading reading = read(
-                Signal.LOGS, schema(Map.of("a", INT), Unknown.DROP), List.of(entry("a", 1), entry("b", 2)), List.of(entry("b", 3)));
+                Signal.LOGS, schema(Map.of("a", INT), Unknown.DROP), List.of(entry("a", 1), entry("b", 2)),
+                List.of(entry("b", 3)));
 
-        assertThat(reading.rows()).extracting(row -> row.get("attributes")).isEqualTo(List.of(Map.of("a", "1"), Map.of()));
+        assertThat(reading.rows()).extracting(row -> row.get("attributes"))
+                .isEqualTo(List.of(Map.of("a", "1"), Map.of()));
     }
 
     @ParameterizedTest
@@ -325,7 +343,7 @@ class RowRulesTest {
                         List.of(entry("size", "big"), entry("k", "v")),
                         List.of(entry("size", 2), entry("k", "v")))));
                 reading.reader.count();
-        reading.reader.publish();
+                reading.reader.publish();
             }
 
             assertThat(seen.keys()).extracting(SeenKey::name).containsExactly("k", "size");

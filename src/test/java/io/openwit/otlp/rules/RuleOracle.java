@@ -88,7 +88,8 @@ final class RuleOracle {
         for (Named each : named) {
             boolean isTwin = (!each.isRenamed || rules.rename().containsKey(each.key)) && !firsts.containsKey(each.key);
             if (!isTwin
-                    || firsts.values().stream().noneMatch(one -> one.name.equals(each.name) && one.sent.equals(each.sent))) {
+                    || firsts.values().stream()
+                            .noneMatch(one -> one.name.equals(each.name) && one.sent.equals(each.sent))) {
                 kept.add(each);
             }
             if (isTwin) {
@@ -115,7 +116,8 @@ final class RuleOracle {
                 continue;
             }
             Value value = each.value;
-            boolean isHashed = matches(rules.hash(), each.key, rules) || (repeats && matches(rules.hash(), name, rules));
+            boolean isHashed =
+                    matches(rules.hash(), each.key, rules) || (repeats && matches(rules.hash(), name, rules));
             if (isHashed && value.text != null) {
                 byte[] hash = MessageDigest.getInstance("SHA-256").digest(value.text.getBytes(UTF_8));
                 value = new Value('s', HexFormat.of().formatHex(hash));

@@ -75,9 +75,11 @@ class RuledRowsTest {
         Map<String, Declared> declared = new HashMap<>();
         for (int i = random.nextInt(5); i > 0; i--) {
             List<String> values = random.nextInt(4) == 0 ? List.of("200", "free", "true") : List.of();
-            declared.put(any(KEYS.subList(0, 8)), new Declared(any(List.of(Type.values())), random.nextInt(4) == 0, values));
+            declared.put(any(KEYS.subList(0, 8)),
+                    new Declared(any(List.of(Type.values())), random.nextInt(4) == 0, values));
         }
-        return Optional.of(new RowSchema(declared, any(List.of(Unknown.KEEP, Unknown.KEEP, Unknown.DROP, Unknown.REJECT))));
+        return Optional
+                .of(new RowSchema(declared, any(List.of(Unknown.KEEP, Unknown.KEEP, Unknown.DROP, Unknown.REJECT))));
     }
 
     private AnyValue value() {
@@ -108,12 +110,13 @@ class RuledRowsTest {
     /// A request with [#rowsPerScope] rows for each resource and scope. The versions of adjacent scopes differ.
     private byte[] requestOf(Signal signal, Map<Integer, List<KeyValue>> rows) {
         Map<Integer, Map<Integer, List<KeyValue>>> scopes = new LinkedHashMap<>();
-        rows.forEach((number, row) ->
-                scopes.computeIfAbsent(number / rowsPerScope, _ -> new LinkedHashMap<>()).put(number, row));
+        rows.forEach((number, row) -> scopes.computeIfAbsent(number / rowsPerScope, _ -> new LinkedHashMap<>())
+                .put(number, row));
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         scopes.forEach((scope, scopeRows) -> {
             byte[] version = ("v" + scope % 10 + "2").getBytes(UTF_8);
-            request.writeBytes(OtlpRequests.replaced(request(signal, scopeRows).toByteArray(), "1.2".getBytes(UTF_8), version));
+            request.writeBytes(
+                    OtlpRequests.replaced(request(signal, scopeRows).toByteArray(), "1.2".getBytes(UTF_8), version));
         });
         return request.toByteArray();
     }
@@ -123,7 +126,8 @@ class RuledRowsTest {
         return switch (signal) {
             case LOGS -> OtlpRequests.logs(rows.entrySet().stream()
                     .map(row -> OtlpRequests.log()
-                            .setBody(row.getKey() % 3 == 0 ? OtlpRequests.number(row.getKey()) : OtlpRequests.text("b" + row.getKey()))
+                            .setBody(row.getKey() % 3 == 0 ? OtlpRequests.number(row.getKey())
+                                    : OtlpRequests.text("b" + row.getKey()))
                             .addAllAttributes(row.getValue())
                             .build())
                     .toArray(LogRecord[]::new));
@@ -208,7 +212,8 @@ class RuledRowsTest {
     /// The fields that no rule changes. Of events, only their names.
     private static Map<String, @Nullable Object> otherFields(Map<String, @Nullable Object> row) {
         Map<String, @Nullable Object> others = new LinkedHashMap<>(row);
-        others.keySet().removeIf(name -> name.matches("attributes.*|resource|resource_types|scope|scope_types|service_name"));
+        others.keySet()
+                .removeIf(name -> name.matches("attributes.*|resource|resource_types|scope|scope_types|service_name"));
         others.computeIfPresent("events", (_, events) -> ((List<?>) events)
                 .stream().map(event -> ((Map<?, ?>) event).get("name")).toList());
         return others;

@@ -100,13 +100,15 @@ class ArrowTranscoderTest {
                 .getMetrics(0);
 
         assertThat(metric.getName()).isEqualTo("requests");
-        assertThat(metric.getGauge().getDataPointsList()).extracting(point -> point.getAsDouble()).containsExactly(1.25, -3.0);
+        assertThat(metric.getGauge().getDataPointsList()).extracting(point -> point.getAsDouble()).containsExactly(1.25,
+                -3.0);
         assertThat(metric.getGauge().getDataPoints(0).getTimeUnixNano()).isEqualTo(TIME);
     }
 
     @Test
     void idsMayBeHexadecimalText() throws Exception {
-        byte[] stream = stream(texts("trace_id", "0af7651916cd43dd8448eb211c80319c"), texts("span_id", "B7AD6B7169203331"));
+        byte[] stream =
+                stream(texts("trace_id", "0af7651916cd43dd8448eb211c80319c"), texts("span_id", "B7AD6B7169203331"));
 
         LogRecord record = ExportLogsServiceRequest.parseFrom(translate(Signal.LOGS, stream))
                 .getResourceLogs(0).getScopeLogs(0).getLogRecords(0);
@@ -121,8 +123,8 @@ class ArrowTranscoderTest {
             ((UInt8Vector) vector).setSafe(0, -1);
             ((UInt8Vector) vector).setSafe(1, 7);
         }));
-        byte[] old = stream(column(new ArrowType.Timestamp(TimeUnit.MILLISECOND, null), "body", 1, vector ->
-                ((TimeStampMilliVector) vector).setSafe(0, -86_400_000)));
+        byte[] old = stream(column(new ArrowType.Timestamp(TimeUnit.MILLISECOND, null), "body", 1,
+                vector -> ((TimeStampMilliVector) vector).setSafe(0, -86_400_000)));
 
         List<LogRecord> records = ExportLogsServiceRequest.parseFrom(translate(Signal.LOGS, stream))
                 .getResourceLogs(0).getScopeLogs(0).getLogRecordsList();
@@ -130,27 +132,33 @@ class ArrowTranscoderTest {
         assertThat(records.get(0).getBody().getStringValue()).isEqualTo("18446744073709551615");
         assertThat(records.get(1).getBody().getIntValue()).isEqualTo(7);
         assertThat(ExportLogsServiceRequest.parseFrom(translate(Signal.LOGS, old))
-                        .getResourceLogs(0).getScopeLogs(0).getLogRecords(0).getBody().getStringValue())
+                .getResourceLogs(0).getScopeLogs(0).getLogRecords(0).getBody().getStringValue())
                 .isEqualTo("1969-12-31T00:00:00Z");
         assertRefused(
-                stream(column(new ArrowType.Timestamp(TimeUnit.MILLISECOND, null), "body", 1, vector ->
-                        ((TimeStampMilliVector) vector).setSafe(0, 253_402_214_400_000L))),
+                stream(column(new ArrowType.Timestamp(TimeUnit.MILLISECOND, null), "body", 1,
+                        vector -> ((TimeStampMilliVector) vector).setSafe(0, 253_402_214_400_000L))),
                 "rows cannot be written as OTLP: column body has a time before 1678 or after 2262: send it as text");
     }
 
     @Test
     void aColumnThatDoesNotFitIsNamedWithWhatWouldBeRight() throws Exception {
-        assertRefused(stream(texts("msg", "a")), "logs have no column msg: put the value into attributes, or use one of tenant, time,");
+        assertRefused(stream(texts("msg", "a")),
+                "logs have no column msg: put the value into attributes, or use one of tenant, time,");
         assertRefused(stream(texts("time", "12:00")), "column time must be a timestamp, and is text");
-        assertRefused(stream(texts("attributes", "{}")), "column attributes must be a map with text as keys, or a struct, and is text");
-        assertRefused(stream(texts("tenant", "other")), "column tenant has another tenant than acme, for which the client sends");
-        assertRefused(stream(texts("trace_id", "0af7")), "column trace_id has a text of 4 bytes in row 0, and must be binary with 16 bytes, or text with 32 hexadecimal digits");
+        assertRefused(stream(texts("attributes", "{}")),
+                "column attributes must be a map with text as keys, or a struct, and is text");
+        assertRefused(stream(texts("tenant", "other")),
+                "column tenant has another tenant than acme, for which the client sends");
+        assertRefused(stream(texts("trace_id", "0af7")),
+                "column trace_id has a text of 4 bytes in row 0, and must be binary with 16 bytes, or text with 32 hexadecimal digits");
         assertRefused(stream(texts("body", "a"), texts("body", "b")), "there are two columns body");
         assertRefused(
-                stream(column(new ArrowType.Int(64, true), "severity", 1, vector -> ((BigIntVector) vector).setSafe(0, 1L << 40))),
+                stream(column(new ArrowType.Int(64, true), "severity", 1,
+                        vector -> ((BigIntVector) vector).setSafe(0, 1L << 40))),
                 "column severity has the value 1099511627776 in row 0, and may have -2147483648 to 2147483647");
         assertRefused(
-                stream(column(new ArrowType.Duration(TimeUnit.SECOND), "body", 1, vector -> ((DurationVector) vector).setSafe(0, 1))),
+                stream(column(new ArrowType.Duration(TimeUnit.SECOND), "body", 1,
+                        vector -> ((DurationVector) vector).setSafe(0, 1))),
                 "column body has the type Duration(SECOND), which is not supported");
         assertRefused("ARROW1\0\0 and more".getBytes(UTF_8), "this is an Arrow IPC file: write a stream instead");
         assertRefused(new byte[0], "no Arrow schema: send a whole IPC stream");
@@ -159,11 +167,13 @@ class ArrowTranscoderTest {
     @Test
     void aNumberThatDoesNotFitIsRefusedAndANullMayHaveAnyBytes() throws Exception {
         assertRefused(
-                stream(column(new ArrowType.Int(64, false), "value_int", 1, vector -> ((UInt8Vector) vector).setSafe(0, -1))),
+                stream(column(new ArrowType.Int(64, false), "value_int", 1,
+                        vector -> ((UInt8Vector) vector).setSafe(0, -1))),
                 Signal.METRICS,
                 "column value_int has the value 18446744073709551615 in row 0, and may have -9223372036854775808 to 9223372036854775807");
         assertRefused(
-                stream(column(new ArrowType.Int(64, true), "count", 1, vector -> ((BigIntVector) vector).setSafe(0, -1))),
+                stream(column(new ArrowType.Int(64, true), "count", 1,
+                        vector -> ((BigIntVector) vector).setSafe(0, -1))),
                 Signal.METRICS,
                 "column count has the value -1 in row 0, and may have 0 to 18446744073709551615");
         ArrowType huge = new ArrowType.Decimal(38, 0, 128);
@@ -176,7 +186,7 @@ class ArrowTranscoderTest {
             ((DecimalVector) vector).setNull(0);
         }));
         assertThat(ExportLogsServiceRequest.parseFrom(translate(Signal.LOGS, withNull))
-                        .getResourceLogs(0).getScopeLogs(0).getLogRecords(0).hasBody())
+                .getResourceLogs(0).getScopeLogs(0).getLogRecords(0).hasBody())
                 .isFalse();
     }
 
@@ -212,7 +222,8 @@ class ArrowTranscoderTest {
     @Test
     void columnsNestThirtyTwoDeepAndNoDeeper() throws Exception {
         assertThat(translate(Signal.LOGS, schema(nested(32)))).isEmpty();
-        assertRefused(schema(nested(33)), "the schema has more than 4096 fields, or fields that are nested deeper than 32");
+        assertRefused(schema(nested(33)),
+                "the schema has more than 4096 fields, or fields that are nested deeper than 32");
     }
 
     @Test

@@ -76,7 +76,8 @@ class OtlpWriterTest {
                 resourceLogs().setResource(resource.toBuilder().setDroppedAttributesCount(4)).build(),
                 resourceLogs().setResource(resource.toBuilder().addAttributes(OtlpRequests.entry("z", "z"))).build(),
                 // The same text with another type.
-                resourceLogs().setResource(resource.toBuilder().setAttributes(2, OtlpRequests.entry("cpus", "4"))).build(),
+                resourceLogs().setResource(resource.toBuilder().setAttributes(2, OtlpRequests.entry("cpus", "4")))
+                        .build(),
                 resourceLogs().setResource(resource.toBuilder().addEntityRefs(EntityRef.getDefaultInstance())).build());
 
         for (ResourceLogs other : differing) {
@@ -197,8 +198,7 @@ class OtlpWriterTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
-            textBlock =
-                    """
+            textBlock = """
                     i | 4x          | type i is not an integer
                     d | one         | type d is not a double
                     b | yes         | type b is not a bool

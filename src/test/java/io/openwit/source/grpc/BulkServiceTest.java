@@ -54,7 +54,8 @@ class BulkServiceTest {
 
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer server = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, MAX_MESSAGE_BYTES), behind.gateway, behind.telemetry, behind.virtualThreads, List.of());
+            new GrpcConfig("127.0.0.1", 0, MAX_MESSAGE_BYTES), behind.gateway, behind.telemetry, behind.virtualThreads,
+            List.of());
     private ManagedChannel channel;
 
     @BeforeEach
@@ -369,7 +370,8 @@ class BulkServiceTest {
                 .toByteArray());
 
         assertThat(exporter.answer()).isEqualTo(new Answer(ACCEPTED, 2, ""));
-        assertThat(exporter.answer().text()).endsWith("bytes follow the end of the Arrow stream: send one stream in each request");
+        assertThat(exporter.answer().text())
+                .endsWith("bytes follow the end of the Arrow stream: send one stream in each request");
         assertThat(exporter.answer().text()).startsWith("the request cannot be read: ");
         assertThat(exporter.answer().text()).endsWith("idempotency_key has more than 128 bytes");
         assertThat(behind.rows()).isEqualTo(2);

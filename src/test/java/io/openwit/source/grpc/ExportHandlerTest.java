@@ -89,7 +89,8 @@ class ExportHandlerTest {
                         name -> name.equals("authorization") ? "Bearer " + TOKEN : null),
                 Signal.LOGS);
         GrpcExportHandler handler =
-                new GrpcExportHandler(behind.gateway, Signal.LOGS, MAX_REQUEST_BYTES, new Failures("grpc", behind.telemetry.metrics()));
+                new GrpcExportHandler(behind.gateway, Signal.LOGS, MAX_REQUEST_BYTES,
+                        new Failures("grpc", behind.telemetry.metrics()));
         return new Reception.Factory(MAX_REQUEST_BYTES, MAX_REQUEST_BYTES)
                 .newServerStreamTracer("Export", new Metadata())
                 .filterContext(Context.current())

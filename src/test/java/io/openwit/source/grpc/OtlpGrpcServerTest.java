@@ -124,10 +124,10 @@ class OtlpGrpcServerTest {
 
         assertThat(logs.export(DoorFixture.logs(300))).isEqualTo(ExportLogsServiceResponse.getDefaultInstance());
         assertThat(traces.export(DoorFixture.traces(300))).isEqualTo(ExportTraceServiceResponse.getDefaultInstance());
-        assertThat(metrics.export(DoorFixture.metrics(300))).isEqualTo(ExportMetricsServiceResponse.getDefaultInstance());
+        assertThat(metrics.export(DoorFixture.metrics(300)))
+                .isEqualTo(ExportMetricsServiceResponse.getDefaultInstance());
         assertThat(behind.rows()).isEqualTo(900);
-        assertThat(behind.batches).allSatisfy(batch ->
-                assertThat(batch.header().tenant().value()).isEqualTo("acme"));
+        assertThat(behind.batches).allSatisfy(batch -> assertThat(batch.header().tenant().value()).isEqualTo("acme"));
     }
 
     @ParameterizedTest
@@ -167,7 +167,8 @@ class OtlpGrpcServerTest {
 
         var cleared = ExportTraceServiceResponse.parseFrom(export(Signal.TRACES, TOKEN, request.build().toByteArray()));
         var notUnderstood =
-                ExportTraceServiceResponse.parseFrom(export(Signal.TRACES, TOKEN, DoorFixture.request(Signal.METRICS, 2)));
+                ExportTraceServiceResponse
+                        .parseFrom(export(Signal.TRACES, TOKEN, DoorFixture.request(Signal.METRICS, 2)));
 
         assertThat(cleared.getPartialSuccess().getRejectedSpans()).isZero();
         assertThat(cleared.getPartialSuccess().getErrorMessage()).isEqualTo("times out of range were cleared in 1 row");
@@ -342,7 +343,8 @@ class OtlpGrpcServerTest {
             assertThat(retryInfo(refusal).getRetryDelay().getNanos()).isPositive();
             channel.shutdownNow();
             await().ignoreExceptions()
-                    .until(() -> export(second, Signal.LOGS, headers(TOKEN), new byte[0], CallOptions.DEFAULT).length == 0);
+                    .until(() -> export(second, Signal.LOGS, headers(TOKEN), new byte[0], CallOptions.DEFAULT).length
+                            == 0);
         } finally {
             second.shutdownNow();
         }
@@ -411,7 +413,7 @@ class OtlpGrpcServerTest {
     @Test
     void aMethodThatIsNotServedIsUnimplemented() {
         assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(
-                        channel, method("no.such.Service/Export"), CallOptions.DEFAULT, new byte[0]))
+                channel, method("no.such.Service/Export"), CallOptions.DEFAULT, new byte[0]))
                 .satisfies(e -> assertThat(((StatusRuntimeException) e).getStatus().getCode())
                         .isEqualTo(Status.Code.UNIMPLEMENTED));
     }

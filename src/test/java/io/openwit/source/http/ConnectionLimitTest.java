@@ -68,7 +68,8 @@ class ConnectionLimitTest {
                 try (Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
                         Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
                         Socket _ = new Socket("127.0.0.1", connector.getLocalPort())) {
-                    await().until(() -> door.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
+                    await().until(
+                            () -> door.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
                 }
                 await().until(() -> door.telemetry.alarms().standing().isEmpty());
             } finally {

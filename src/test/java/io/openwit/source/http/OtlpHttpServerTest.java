@@ -107,8 +107,7 @@ class OtlpHttpServerTest {
         assertThat(answer.headers().firstValue("content-type")).hasValue(PROTOBUF);
         assertThat(answer.body()).isEmpty();
         assertThat(behind.rows()).isEqualTo(300);
-        assertThat(behind.batches).allSatisfy(batch ->
-                assertThat(batch.header().tenant().value()).isEqualTo("acme"));
+        assertThat(behind.batches).allSatisfy(batch -> assertThat(batch.header().tenant().value()).isEqualTo("acme"));
     }
 
     @ParameterizedTest
@@ -159,7 +158,8 @@ class OtlpHttpServerTest {
 
     @Test
     void aDryRunIsAnsweredAsTheRequestWouldBeIfItIsRefused() throws Exception {
-        assertThat(post(Signal.LOGS, JSON, "{".getBytes(UTF_8), "X-OpenWit-Dry-Run", "true").statusCode()).isEqualTo(400);
+        assertThat(post(Signal.LOGS, JSON, "{".getBytes(UTF_8), "X-OpenWit-Dry-Run", "true").statusCode())
+                .isEqualTo(400);
         HttpRequest unknown = request(Signal.LOGS, PROTOBUF, BodyPublishers.noBody(), "unknown")
                 .header("X-OpenWit-Dry-Run", "true")
                 .build();
@@ -189,7 +189,8 @@ class OtlpHttpServerTest {
                 """.getBytes(UTF_8));
 
         assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(new String(answer.body(), UTF_8)).contains("\"rejectedLogRecords\":\"1\"").contains("line 2 is not a JSON object");
+        assertThat(new String(answer.body(), UTF_8)).contains("\"rejectedLogRecords\":\"1\"")
+                .contains("line 2 is not a JSON object");
         assertThat(behind.rows()).isEqualTo(2);
         assertThat(post(Signal.TRACES, "application/x-ndjson", "{}".getBytes(UTF_8)).statusCode()).isEqualTo(415);
     }
@@ -264,7 +265,8 @@ class OtlpHttpServerTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"gzip", "GZIP", "x-gzip", "zstd", "deflate", "zlib", "snappy", "x-snappy-framed", "lz4", "identity"})
+            strings = {"gzip", "GZIP", "x-gzip", "zstd", "deflate", "zlib", "snappy", "x-snappy-framed", "lz4",
+                "identity"})
     void bodiesMayBeCompressed(String encoding) throws Exception {
         byte[] body = packed(encoding, DoorFixture.request(Signal.LOGS, 5_000));
 
@@ -377,7 +379,8 @@ class OtlpHttpServerTest {
         assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200);
         assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).body()).isEmpty();
         assertThat(post(Signal.LOGS, JSON, "{}".getBytes(UTF_8)).statusCode()).isEqualTo(200);
-        assertThat(new String(post(Signal.LOGS, JSON, "{\"resourceLogs\":[]}".getBytes(UTF_8)).body(), UTF_8)).isEqualTo("{}");
+        assertThat(new String(post(Signal.LOGS, JSON, "{\"resourceLogs\":[]}".getBytes(UTF_8)).body(), UTF_8))
+                .isEqualTo("{}");
         assertThat(post(Signal.LOGS, JSON, new byte[0]).statusCode()).isEqualTo(400);
     }
 
@@ -432,13 +435,16 @@ class OtlpHttpServerTest {
         assertThat(new String(plain.body(), UTF_8)).isEqualTo("{\"partialSuccess\":{\"rejectedLogRecords\":\"0\","
                 + "\"errorMessage\":\"no rows were found in this request of logs; fields that were not understood:"
                 + " level, msg, n\"}}");
-        assertThat(new String(otherPath.body(), UTF_8)).contains("\"rejectedDataPoints\":\"0\"").contains("resourceSpans");
+        assertThat(new String(otherPath.body(), UTF_8)).contains("\"rejectedDataPoints\":\"0\"")
+                .contains("resourceSpans");
         var partial = ExportTraceServiceResponse.parseFrom(protobuf.body()).getPartialSuccess();
         assertThat(partial.getRejectedSpans()).isZero();
         assertThat(partial.getErrorMessage()).contains("because it contains logs");
         assertThat(behind.rows()).isZero();
-        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "logs", "http").get()).isEqualTo(1);
-        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "traces", "http").get()).isEqualTo(1);
+        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "logs", "http").get())
+                .isEqualTo(1);
+        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "traces", "http").get())
+                .isEqualTo(1);
     }
 
     @Test
@@ -623,7 +629,8 @@ class OtlpHttpServerTest {
     @Test
     void aTenantOverItsQuotaGets429UntilItsDebtIsPaid() throws Exception {
         byte[] request = DoorFixture.request(Signal.LOGS, 10);
-        behind.quotas = Map.of(new TenantId("acme"), new Quota(request.length / 5, Quota.UNLIMITED, 1, Quota.UNLIMITED));
+        behind.quotas =
+                Map.of(new TenantId("acme"), new Quota(request.length / 5, Quota.UNLIMITED, 1, Quota.UNLIMITED));
         assertThat(post(Signal.LOGS, PROTOBUF, request).statusCode()).isEqualTo(200);
 
         HttpResponse<byte[]> refused = post(Signal.LOGS, PROTOBUF, request);
@@ -643,11 +650,12 @@ class OtlpHttpServerTest {
 
         for (Version version : Version.values()) {
             try (HttpClient other = HttpClient.newBuilder().version(version).build()) {
-                HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/v1/logs"))
-                        .header("Content-Type", PROTOBUF)
-                        .header("Authorization", "Bearer " + DoorFixture.TOKEN)
-                        .POST(HttpRequest.BodyPublishers.noBody())
-                        .build();
+                HttpRequest request =
+                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/v1/logs"))
+                                .header("Content-Type", PROTOBUF)
+                                .header("Authorization", "Bearer " + DoorFixture.TOKEN)
+                                .POST(HttpRequest.BodyPublishers.noBody())
+                                .build();
                 HttpResponse<byte[]> refused = other.send(request, HttpResponse.BodyHandlers.ofByteArray());
                 assertThat(refused.statusCode()).as("%s", version).isEqualTo(429);
                 assertThat(refused.headers().firstValue("retry-after")).hasValue("1");
@@ -766,8 +774,8 @@ class OtlpHttpServerTest {
                 },
                 behind.virtualThreads);
         CompletableFuture.runAsync(
-                        release::countDown,
-                        CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS))
+                release::countDown,
+                CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS))
                 .get(10, TimeUnit.SECONDS);
 
         assertThat(one.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
@@ -848,8 +856,7 @@ class OtlpHttpServerTest {
             }
         }
         await().until(behind.gateway::idle);
-        await().untilAsserted(() ->
-                assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200));
+        await().untilAsserted(() -> assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200));
     }
 
     @Test
@@ -924,7 +931,7 @@ class OtlpHttpServerTest {
             return waitFor(release, new Accepted(batch.header().rows(), 0, 0, ""));
         };
         HttpRequest request = request(
-                        Signal.LOGS, PROTOBUF, BodyPublishers.ofByteArray(DoorFixture.request(Signal.LOGS, 1)), TOKEN)
+                Signal.LOGS, PROTOBUF, BodyPublishers.ofByteArray(DoorFixture.request(Signal.LOGS, 1)), TOKEN)
                 .build();
         var underWay = client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         assertThat(reached.await(10, TimeUnit.SECONDS)).isTrue();
@@ -945,7 +952,8 @@ class OtlpHttpServerTest {
             // An idle connection is closed a second after the door.
             await().pollInterval(Duration.ofMillis(5)).until(() -> !accepts(port));
             kept.getOutputStream().write(head(TOKEN, "Content-Length: 0\r\n"));
-            assertThat(readHead(kept.getInputStream())).startsWith("HTTP/1.1 503").containsIgnoringCase("retry-after: 1");
+            assertThat(readHead(kept.getInputStream())).startsWith("HTTP/1.1 503")
+                    .containsIgnoringCase("retry-after: 1");
             assertThat(closed).isNotDone();
             release.countDown();
 
@@ -1034,7 +1042,7 @@ class OtlpHttpServerTest {
 
     private static byte[] head(String token, String more) {
         return ("POST /v1/logs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-protobuf\r\n"
-                        + "Authorization: Bearer " + token + "\r\n" + more + "\r\n")
+                + "Authorization: Bearer " + token + "\r\n" + more + "\r\n")
                 .getBytes(UTF_8);
     }
 

@@ -70,7 +70,8 @@ public final class CommitRun extends PlayedClient {
             };
             run.read(new KafkaSource(
                     new KafkaConfig(
-                            List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+                            List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
+                                    false)),
                             true,
                             1 << 20,
                             Duration.ofMillis(1)),

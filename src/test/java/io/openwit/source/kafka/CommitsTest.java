@@ -10,7 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class CommitsTest {
-    private static final TopicRule RULE = new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+    private static final TopicRule RULE =
+            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
 
     private final DoorFixture door = new DoorFixture();
     private final PlayedClient client = new PlayedClient();
@@ -63,8 +64,9 @@ class CommitsTest {
         commits.tell(works, true);
 
         assertThat(client.committed).hasSize(300);
-        assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(commit ->
-                assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum()).isLessThan(600_000));
+        assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(
+                commit -> assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum())
+                        .isLessThan(600_000));
         commits.tell(works, true);
         assertThat(client.told).as("what is known is not told again").hasSizeLessThan(5);
     }

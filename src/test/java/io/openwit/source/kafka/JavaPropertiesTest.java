@@ -27,7 +27,8 @@ class JavaPropertiesTest {
                 .containsEntry("sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required"
                         + " username=\"open\\\"wit\" password=\"a\\\\b\";")
                 .doesNotContainKeys("sasl.mechanisms", "sasl.username", "sasl.password");
-        assertThat(JavaProperties.of(Map.of("sasl.username", "u")).get("sasl.jaas.config")).contains("PlainLoginModule");
+        assertThat(JavaProperties.of(Map.of("sasl.username", "u")).get("sasl.jaas.config"))
+                .contains("PlainLoginModule");
     }
 
     @Test
@@ -35,13 +36,14 @@ class JavaPropertiesTest {
         Path file = Files.writeString(directory.resolve("x.pem"), "pem");
 
         assertThat(JavaProperties.of(Map.of(
-                        "ssl.ca.location", file.toString(),
-                        "ssl.certificate.location", file.toString(),
-                        "ssl.key.location", file.toString())))
+                "ssl.ca.location", file.toString(),
+                "ssl.certificate.location", file.toString(),
+                "ssl.key.location", file.toString())))
                 .containsEntry("ssl.truststore.certificates", "pem")
                 .containsEntry("ssl.keystore.certificate.chain", "pem")
                 .containsEntry("ssl.keystore.key", "pem");
-        assertThat(JavaProperties.of(Map.of("ssl.ca.pem", "text"))).containsEntry("ssl.truststore.certificates", "text");
+        assertThat(JavaProperties.of(Map.of("ssl.ca.pem", "text"))).containsEntry("ssl.truststore.certificates",
+                "text");
         assertThatThrownBy(() -> JavaProperties.of(Map.of("ssl.certificate.location", file.toString())))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("ssl.key.location");
@@ -60,7 +62,8 @@ class JavaPropertiesTest {
     @Test
     void translatedPropertiesAreAcceptedAndUntranslatableOnesRefused() throws KafkaFailure {
         Map<String, Object> theirs = new HashMap<>(JavaProperties.of(Map.of(
-                "metadata.broker.list", "localhost:1", "fetch.wait.max.ms", "5", "topic.metadata.refresh.interval.ms", "6")));
+                "metadata.broker.list", "localhost:1", "fetch.wait.max.ms", "5", "topic.metadata.refresh.interval.ms",
+                "6")));
         theirs.put("key.deserializer", ByteArrayDeserializer.class);
         theirs.put("value.deserializer", ByteArrayDeserializer.class);
 

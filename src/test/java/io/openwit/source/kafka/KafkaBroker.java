@@ -40,20 +40,22 @@ public final class KafkaBroker extends BrokerProcess {
     public KafkaBroker(Path directory) throws IOException, InterruptedException {
         int secured = freePort();
         Certificate loginCertificate = Certificate.in(Files.createDirectory(directory.resolve("login")));
-        super(directory, ",LOGIN://127.0.0.1:" + secured, """
-                log.cleaner.backoff.ms=100
-                transaction.state.log.replication.factor=1
-                transaction.state.log.min.isr=1
-                transaction.state.log.num.partitions=1
-                authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-                allow.everyone.if.no.acl.found=true
-                listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_SSL
-                listener.name.login.sasl.enabled.mechanisms=PLAIN
-                listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_wit="secret";
-                listener.name.login.ssl.keystore.type=PKCS12
-                listener.name.login.ssl.keystore.location=%s
-                listener.name.login.ssl.keystore.password=%s
-                """.formatted(loginCertificate.store(), Certificate.PASSWORD));
+        super(directory, ",LOGIN://127.0.0.1:" + secured,
+                """
+                        log.cleaner.backoff.ms=100
+                        transaction.state.log.replication.factor=1
+                        transaction.state.log.min.isr=1
+                        transaction.state.log.num.partitions=1
+                        authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+                        allow.everyone.if.no.acl.found=true
+                        listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_SSL
+                        listener.name.login.sasl.enabled.mechanisms=PLAIN
+                        listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_wit="secret";
+                        listener.name.login.ssl.keystore.type=PKCS12
+                        listener.name.login.ssl.keystore.location=%s
+                        listener.name.login.ssl.keystore.password=%s
+                        """
+                        .formatted(loginCertificate.store(), Certificate.PASSWORD));
         this.directory = directory;
         loginPort = secured;
         certificate = loginCertificate;
@@ -129,7 +131,8 @@ public final class KafkaBroker extends BrokerProcess {
 
     /// Sends records in a transaction and leaves it open. The caller commits or aborts it, and closes the producer.
     KafkaProducer<byte[], byte[]> openTransaction(String topic, int partition, List<byte[]> values) {
-        Map<String, Object> properties = Map.of("bootstrap.servers", address(), "transactional.id", topic + "-" + partition);
+        Map<String, Object> properties =
+                Map.of("bootstrap.servers", address(), "transactional.id", topic + "-" + partition);
         var producer = new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
         producer.initTransactions();
         producer.beginTransaction();
@@ -141,7 +144,8 @@ public final class KafkaBroker extends BrokerProcess {
     /// Sends records in one batch of at most 1 MiB.
     public void sendTogether(String topic, int partition, List<byte[]> values) {
         Map<String, Object> properties = Map.of(
-                "bootstrap.servers", address(), "batch.size", 1 << 20, "linger.ms", 60_000, "delivery.timeout.ms", 120_000);
+                "bootstrap.servers", address(), "batch.size", 1 << 20, "linger.ms", 60_000, "delivery.timeout.ms",
+                120_000);
         try (var producer = new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer())) {
             values.forEach(value -> producer.send(new ProducerRecord<>(topic, partition, null, value)));
             producer.flush();

@@ -178,12 +178,14 @@ abstract class KafkaSourceTest {
         long written = 0;
         long settled = 0;
         int missing = 0;
-        for (var group : broker.admin().listConsumerGroupOffsets("g-" + topic).partitionsToOffsetAndMetadata().get().entrySet()) {
+        for (var group : broker.admin().listConsumerGroupOffsets("g-" + topic).partitionsToOffsetAndMetadata().get()
+                .entrySet()) {
             TopicPartition partition = group.getKey();
             BitSet committed = new BitSet();
             committed.set(0, (int) group.getValue().offset());
             kept.stream()
-                    .filter(range -> range.topic().equals(partition.topic()) && range.partition() == partition.partition())
+                    .filter(range -> range.topic().equals(partition.topic())
+                            && range.partition() == partition.partition())
                     .forEach(range -> committed.clear((int) range.first(), (int) range.last() + 1));
             missing += committed.cardinality();
             settled += group.getValue().offset();
@@ -198,7 +200,8 @@ abstract class KafkaSourceTest {
             passed += door.telemetry.metrics().kafkaRecordsLost.labelValues(each).get();
             passed += door.telemetry.metrics().kafkaRecords.labelValues(each, "empty").get();
         }
-        assertThat((double) missing).as("records that are committed and not kept").isLessThanOrEqualTo(passed + elsewhere);
+        assertThat((double) missing).as("records that are committed and not kept")
+                .isLessThanOrEqualTo(passed + elsewhere);
         assertThat((double) settled)
                 .as("records that are committed")
                 .isLessThanOrEqualTo((double) door.parts() / partsOfARecord + letters().size() + passed + elsewhere);
@@ -291,8 +294,10 @@ abstract class KafkaSourceTest {
     }
 
     private List<TopicRule> rules() {
-        String name = format == PayloadFormat.NDJSON ? topic : "otlp_{signal}_" + topic.substring("otlp_logs_".length());
-        List<TopicRule> rules = new ArrayList<>(List.of(new TopicRule(name, format, null, null, fromHeader, stopsOnError)));
+        String name =
+                format == PayloadFormat.NDJSON ? topic : "otlp_{signal}_" + topic.substring("otlp_logs_".length());
+        List<TopicRule> rules =
+                new ArrayList<>(List.of(new TopicRule(name, format, null, null, fromHeader, stopsOnError)));
         if (alsoWanted != null) {
             rules.add(new TopicRule(alsoWanted, PayloadFormat.OTLP_PROTO, Signal.LOGS, null, false, false));
         }
@@ -383,8 +388,9 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> committed(0) == records + 1);
-        assertThat(letters()).hasSize(records / 100).allMatch(letter ->
-                letter.reason().startsWith("not an OTLP request") && letter.record().first() % 100 == 99 && letter.tenant() != null);
+        assertThat(letters()).hasSize(records / 100)
+                .allMatch(letter -> letter.reason().startsWith("not an OTLP request")
+                        && letter.record().first() % 100 == 99 && letter.tenant() != null);
         assertThat(door.rows()).isEqualTo(records - records / 100);
     }
 
@@ -405,7 +411,9 @@ abstract class KafkaSourceTest {
                 ExportLogsServiceRequest.newBuilder()
                         .addResourceLogs(ResourceLogs.newBuilder()
                                 .setUnknownFields(UnknownFieldSet.newBuilder()
-                                        .addField(1000, UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFromUtf8("x")).build())
+                                        .addField(1000,
+                                                UnknownFieldSet.Field.newBuilder()
+                                                        .addLengthDelimited(ByteString.copyFromUtf8("x")).build())
                                         .build()))
                         .build()
                         .toByteArray()));
@@ -417,7 +425,8 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> committed(0) == values.size());
-        assertThat(letters()).hasSize(values.size()).allMatch(letter -> letter.reason().contains("the record has no logs"));
+        assertThat(letters()).hasSize(values.size())
+                .allMatch(letter -> letter.reason().contains("the record has no logs"));
     }
 
     /// Exporters and Collectors may send empty requests.
@@ -425,7 +434,8 @@ abstract class KafkaSourceTest {
     void aRequestThatIsEmptyIsPassed() throws Exception {
         format = PayloadFormat.OTLP_JSON;
         List<String> values = List.of(
-                "", "{}", "{\"resourceLogs\":[]}", "{\"resourceLogs\":[{\"resource\":{\"attributes\":[]},\"scopeLogs\":[{\"scope\":{\"name\":\"x\"}}]}]}");
+                "", "{}", "{\"resourceLogs\":[]}",
+                "{\"resourceLogs\":[{\"resource\":{\"attributes\":[]},\"scopeLogs\":[{\"scope\":{\"name\":\"x\"}}]}]}");
         broker.create(topic, 1);
         broker.send(topic, 0, values.stream().map(value -> value.getBytes(UTF_8)).toList());
         elsewhere = values.size();
@@ -445,7 +455,8 @@ abstract class KafkaSourceTest {
                     0,
                     new byte[1 << 20],
                     new byte[20 << 20],
-                    List.of(new RecordHeader("large", new byte[1 << 20]), new RecordHeader("from", "x".getBytes(UTF_8)))));
+                    List.of(new RecordHeader("large", new byte[1 << 20]),
+                            new RecordHeader("from", "x".getBytes(UTF_8)))));
         }
         run();
 
@@ -558,7 +569,8 @@ abstract class KafkaSourceTest {
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             for (int i = 0; i < LARGE_RECORDS; i++) {
                 producer.send(new ProducerRecord<>(
-                        topic, partition, null, null, LARGE_RECORD, List.of(new RecordHeader("tenant", tenant.getBytes(UTF_8)))));
+                        topic, partition, null, null, LARGE_RECORD,
+                        List.of(new RecordHeader("tenant", tenant.getBytes(UTF_8)))));
             }
         }
     }
@@ -597,7 +609,8 @@ abstract class KafkaSourceTest {
         format = PayloadFormat.NDJSON;
         fromHeader = true;
         door.rules = new RowRules(
-                Optional.empty(), false, new Normalisation(List.of("pin"), List.of(), Map.of(), Normalisation.KeyCase.KEEP));
+                Optional.empty(), false,
+                new Normalisation(List.of("pin"), List.of(), Map.of(), Normalisation.KeyCase.KEEP));
         long millis = DoorFixture.TIME / 1_000_000;
         broker.create(topic, 1);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
@@ -640,7 +653,8 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> {
-            String why = door.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "").toLowerCase(Locale.ROOT);
+            String why =
+                    door.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "").toLowerCase(Locale.ROOT);
             return why.contains("group") && why.contains("authoriz");
         });
         allowEverything(ResourceType.GROUP, "g-" + topic);
@@ -664,8 +678,8 @@ abstract class KafkaSourceTest {
             run();
 
             // This is longer than the interval between two checks of the brokers.
-            await().atMost(LIMIT).during(Duration.ofSeconds(12)).until(() ->
-                    door.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "").contains("protocol"));
+            await().atMost(LIMIT).during(Duration.ofSeconds(12)).until(() -> door.telemetry.alarms().standing()
+                    .getOrDefault("kafka-unreachable", "").contains("protocol"));
         }
 
         await().atMost(LIMIT).until(() -> committed(0) == 1 && door.telemetry.alarms().standing().isEmpty());
@@ -702,13 +716,14 @@ abstract class KafkaSourceTest {
         };
         time.stop();
         KafkaSource source = run().source;
-        await().atMost(LIMIT).until(() -> door.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get() == 1);
+        await().atMost(LIMIT)
+                .until(() -> door.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get() == 1);
         letPass(source, Duration.ofSeconds(2));
         letPass(source, Duration.ofSeconds(55));
         assertThat(door.telemetry.alarms().standing()).isEmpty();
         letPass(source, Duration.ofSeconds(6));
-        await().atMost(LIMIT).until(() ->
-                door.telemetry.alarms().standing().getOrDefault("kafka-commits-fail", "").contains("partition"));
+        await().atMost(LIMIT).until(
+                () -> door.telemetry.alarms().standing().getOrDefault("kafka-commits-fail", "").contains("partition"));
         fails.set(false);
 
         await().atMost(LIMIT).until(() -> {
@@ -748,8 +763,9 @@ abstract class KafkaSourceTest {
         Running first = run();
         await().atMost(LIMIT).until(() -> door.batches.size() > 1);
         assertThat(committed(0)).isLessThanOrEqualTo(0);
-        await().atMost(LIMIT).until(() -> first.source.status().partitions().stream().anyMatch(partition ->
-                partition.position() == 0 && partition.pause().map(PartitionStatus.Pause::why).equals(Optional.of("away"))));
+        await().atMost(LIMIT)
+                .until(() -> first.source.status().partitions().stream().anyMatch(partition -> partition.position() == 0
+                        && partition.pause().map(PartitionStatus.Pause::why).equals(Optional.of("away"))));
         first.abandon();
         assertThat(committed(0)).isLessThanOrEqualTo(0);
 
@@ -773,7 +789,8 @@ abstract class KafkaSourceTest {
             }
         };
         KafkaSource source = run().source;
-        await().atMost(LIMIT).until(() -> door.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get() == 1);
+        await().atMost(LIMIT)
+                .until(() -> door.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get() == 1);
         KafkaStatus before = source.status();
         await().atMost(LIMIT).until(() -> source.status() != before);
         assertThat(source.status().partitions()).allMatch(partition -> partition.committed() < 1);
@@ -1084,7 +1101,7 @@ abstract class KafkaSourceTest {
         needClient();
 
         assertThatThrownBy(() -> client.open(
-                        Map.of("bootstrap.servers", broker.address(), "group.id", "g", "no.such.thing", "1"), rules()))
+                Map.of("bootstrap.servers", broker.address(), "group.id", "g", "no.such.thing", "1"), rules()))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("no.such.thing")
                 .hasMessageContaining("librdkafka")
@@ -1219,7 +1236,8 @@ abstract class KafkaSourceTest {
         sendToEach(4);
 
         await().atMost(LIMIT).until(() -> committed(0) + committed(1) + committed(2) + committed(3) == 8);
-        assertThat(door.telemetry.metrics().kafkaRebalances.get()).as("the one that restarts gets its own").isEqualTo(before + 1);
+        assertThat(door.telemetry.metrics().kafkaRebalances.get()).as("the one that restarts gets its own")
+                .isEqualTo(before + 1);
     }
 
     /// Simulates a flipped bit on the broker's disk. The broker still returns the record, but every client rejects it.
@@ -1239,7 +1257,8 @@ abstract class KafkaSourceTest {
         assertThat(door.rows()).isEqualTo(14 - (int) lost);
         assertThat(door.telemetry.metrics().kafkaRecordsLost.labelValues(topic).get()).isEqualTo(lost);
         assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
-                .contains(topic + "/0: offsets " + damaged.first() + " to " + (damaged.end() - 1) + " are lost: damaged");
+                .contains(
+                        topic + "/0: offsets " + damaged.first() + " to " + (damaged.end() - 1) + " are lost: damaged");
         assertThat(door.telemetry.alarms().standing()).doesNotContainKey("kafka-partition-unreadable");
     }
 
@@ -1276,7 +1295,8 @@ abstract class KafkaSourceTest {
         broker.send(topic, 1, Collections.nCopies(4, DoorFixture.request(Signal.LOGS, 1)));
 
         await().atMost(LIMIT).until(() -> committed(0) == 1 && committed(1) == 4);
-        assertThat(door.telemetry.alarms().standing().get("kafka-partition-stopped")).contains(topic + "/0 offset 1: damaged");
+        assertThat(door.telemetry.alarms().standing().get("kafka-partition-stopped"))
+                .contains(topic + "/0 offset 1: damaged");
         assertThat(door.rows()).isEqualTo(5);
     }
 
@@ -1288,7 +1308,8 @@ abstract class KafkaSourceTest {
         properties = broker.login("guessed");
         Running denied = run();
         await().atMost(LIMIT)
-                .until(() -> door.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "").contains("uthentication"));
+                .until(() -> door.telemetry.alarms().standing().getOrDefault("kafka-unreachable", "")
+                        .contains("uthentication"));
         denied.stop();
         properties = broker.login("secret");
         run();
@@ -1306,7 +1327,8 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> {
             time.pass(Duration.ofSeconds(1));
-            return door.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "").contains("legacy" + topic);
+            return door.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "")
+                    .contains("legacy" + topic);
         });
         assertThat(door.telemetry.alarms().standing()).containsOnlyKeys("kafka-topic-missing");
         broker.create("legacy" + topic, 1);
@@ -1327,7 +1349,8 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> {
             time.pass(Duration.ofSeconds(1));
-            return door.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "").contains("no permission to see topic hidden" + topic);
+            return door.telemetry.alarms().standing().getOrDefault("kafka-topic-missing", "")
+                    .contains("no permission to see topic hidden" + topic);
         });
     }
 
@@ -1398,7 +1421,8 @@ abstract class KafkaSourceTest {
         broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1)));
 
         await().atMost(LIMIT).until(() -> committed(0) == 2);
-        assertThat(letters()).hasSize(1).allMatch(letter -> letter.reason().contains("IllegalStateException: a mistake of ours"));
+        assertThat(letters()).hasSize(1)
+                .allMatch(letter -> letter.reason().contains("IllegalStateException: a mistake of ours"));
         assertThat(door.rows()).isEqualTo(1);
     }
 
@@ -1435,8 +1459,9 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> committed(0) == 21 && committed(1) == 20);
-        assertThat(letters()).hasSize(1).allMatch(letter ->
-                letter.reason().contains("IllegalStateException: a mistake of ours") && letter.record().first() == 10);
+        assertThat(letters()).hasSize(1)
+                .allMatch(letter -> letter.reason().contains("IllegalStateException: a mistake of ours")
+                        && letter.record().first() == 10);
         assertThat(door.rows()).isEqualTo(80);
     }
 
@@ -1454,7 +1479,8 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> door.telemetry.alarms().standing().containsKey("kafka-partition-stopped"));
         await().atMost(LIMIT).until(() -> committed(0) == 10 && committed(1) == 20);
-        assertThat(door.telemetry.alarms().standing().get("kafka-partition-stopped")).contains(topic + "/0 offset 10: internal error");
+        assertThat(door.telemetry.alarms().standing().get("kafka-partition-stopped"))
+                .contains(topic + "/0 offset 10: internal error");
         assertThat(letters()).isEmpty();
     }
 
@@ -1468,7 +1494,8 @@ abstract class KafkaSourceTest {
         run();
 
         await().atMost(LIMIT).until(() -> committed(0) == 21 && committed(1) == 20);
-        assertThat(letters()).hasSize(1).allMatch(letter -> letter.reason().equals("it does not fit") && letter.record().first() == 10);
+        assertThat(letters()).hasSize(1)
+                .allMatch(letter -> letter.reason().equals("it does not fit") && letter.record().first() == 10);
     }
 
     /// Sends 20 records of two rows to each partition, and a record with a single row in the middle of the first
@@ -1516,7 +1543,8 @@ abstract class KafkaSourceTest {
             run();
             await().atMost(LIMIT).until(() -> door.telemetry.metrics().kafkaPauses.labelValues(topic).get() > 0);
             do {
-                producer.send(new ProducerRecord<>(topic, 0, new byte[] {1}, DoorFixture.request(Signal.LOGS, 1))).get();
+                producer.send(new ProducerRecord<>(topic, 0, new byte[] {1}, DoorFixture.request(Signal.LOGS, 1)))
+                        .get();
                 sent++;
             } while (oldest() == 0);
         }
@@ -1636,7 +1664,8 @@ abstract class KafkaSourceTest {
         broker.send(topic, 0, Collections.nCopies(20, DoorFixture.request(Signal.LOGS, 1)));
         run();
         await().atMost(LIMIT)
-                .until(() -> door.rows() == 20 && door.telemetry.alarms().standing().containsKey("kafka-dead-letters-full"));
+                .until(() -> door.rows() == 20
+                        && door.telemetry.alarms().standing().containsKey("kafka-dead-letters-full"));
         broker.admin()
                 .deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(5)))
                 .all()
@@ -1673,13 +1702,15 @@ abstract class KafkaSourceTest {
     void aBrokerThatKeepsNoLongTextsIsToldTheOffsetAlone() throws Exception {
         letters = new InputLetters(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 0, door.telemetry);
         broker.create(topic, 1);
-        broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1), "\n\177poison".getBytes(UTF_8), DoorFixture.request(Signal.LOGS, 1)));
+        broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1), "\n\177poison".getBytes(UTF_8),
+                DoorFixture.request(Signal.LOGS, 1)));
         AtomicInteger tooLong = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
             @Override
             public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
                 Map<Partition, Progress> told = new HashMap<>(progress);
-                told.replaceAll((_, sent) -> sent.behind().isEmpty() ? sent : new Progress(sent.next(), "x".repeat(5_000)));
+                told.replaceAll(
+                        (_, sent) -> sent.behind().isEmpty() ? sent : new Progress(sent.next(), "x".repeat(5_000)));
                 tooLong.addAndGet(told.equals(progress) ? 0 : 1);
                 super.commit(told, wait);
             }

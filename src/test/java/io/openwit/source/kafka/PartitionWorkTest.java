@@ -7,7 +7,9 @@ import org.junit.jupiter.api.Test;
 
 class PartitionWorkTest {
     private final PartitionWork work = new PartitionWork(
-            new Partition("otlp_logs", 0), new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, true), 0, new Progress(0, ""), true);
+            new Partition("otlp_logs", 0),
+            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, true), 0, new Progress(0, ""),
+            true);
 
     private String whyItPauses() {
         return work.status(OptionalLong.empty()).pause().orElseThrow().why();

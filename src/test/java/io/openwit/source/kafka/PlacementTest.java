@@ -19,7 +19,8 @@ class PlacementTest {
     private final PlayedClient client = new PlayedClient();
     private final Placement placement = new Placement(
             new KafkaConfig(
-                    List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)), true, 1, Duration.ofSeconds(1)),
+                    List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)), true,
+                    1, Duration.ofSeconds(1)),
             client,
             new LostRecords(door.telemetry),
             door.clocks,
@@ -63,14 +64,16 @@ class PlacementTest {
 
         assertThat(work.toRead()).isZero();
         assertThat(stateWhenItComes(work, 101)).isEqualTo(State.NEW);
-        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 150 to 200 are lost");
+        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 150 to 200 are lost");
     }
 
     @Test
     void onlyUnsettledRecordsCountAsLostWhenRetentionDropsThem() {
         PartitionWork work = begin(new Range(150, 201));
 
-        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 100 to 100 are lost");
+        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 100 to 100 are lost");
         assertThat(stateWhenItComes(work, 150)).isEqualTo(State.SETTLED);
     }
 }

@@ -77,9 +77,11 @@ class RecreatedTopicsTest {
         assertThat(toRead()).isEqualTo(100);
         say("other");
 
-        assertThat(client.told.getLast()).as("for whoever gets it next").isEqualTo(Map.of(PARTITION, new Progress(0, "").in(new TopicId("cluster", "other"))));
+        assertThat(client.told.getLast()).as("for whoever gets it next")
+                .isEqualTo(Map.of(PARTITION, new Progress(0, "").in(new TopicId("cluster", "other"))));
         assertThat(toRead()).isEqualTo(10);
-        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 100 to 119 are lost");
+        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 100 to 119 are lost");
     }
 
     @Test

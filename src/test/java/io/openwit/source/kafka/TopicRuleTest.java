@@ -26,7 +26,8 @@ class TopicRuleTest {
 
         assertThat(rule.matches("otlp_traces_acme_eu")).isTrue();
         assertThat(rule.matches("x_otlp_traces_acme")).isFalse();
-        assertThat(rule.streamOf("otlp_traces_acme_eu", List.of())).isEqualTo(new Stream(Signal.TRACES, new TenantId("acme_eu")));
+        assertThat(rule.streamOf("otlp_traces_acme_eu", List.of()))
+                .isEqualTo(new Stream(Signal.TRACES, new TenantId("acme_eu")));
     }
 
     @Test
@@ -54,13 +55,15 @@ class TopicRuleTest {
         List<Header> headers = List.of(header("signal", "metrics"), header("tenant", "a"), header("tenant", "b"));
 
         assertThat(asked.streamOf("mixed", headers)).isEqualTo(new Stream(Signal.METRICS, new TenantId("b")));
-        assertThatThrownBy(() -> asked.streamOf("mixed", List.of(header("signal", "logs")))).hasMessage("the record has no header tenant");
+        assertThatThrownBy(() -> asked.streamOf("mixed", List.of(header("signal", "logs"))))
+                .hasMessage("the record has no header tenant");
         assertThat(rule("{signal}").streamOf("logs", headers).tenant()).isEqualTo(TenantId.DEFAULT);
     }
 
     @Test
     void aPatternWithoutASignalIsRefused() {
-        assertThatThrownBy(() -> rule("app")).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("names no signal");
+        assertThatThrownBy(() -> rule("app")).isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("names no signal");
         assertThatThrownBy(() -> rule("{signal}{signal}{x}")).hasMessageContaining("cannot be a topic's name");
         assertThatThrownBy(() -> new TopicRule("x", PayloadFormat.NDJSON, Signal.TRACES, null, false, false))
                 .hasMessageContaining("ndjson is for logs only");

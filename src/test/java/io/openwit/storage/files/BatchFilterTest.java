@@ -84,7 +84,8 @@ class BatchFilterTest {
         BatchFilter known = open();
         Set<BatchId> model = new HashSet<>();
         for (int i = 0; i < 300; i++) {
-            BatchId id = id(random.nextInt(2), random.nextLong(100_000) + (random.nextBoolean() ? 0 : Long.MAX_VALUE - 99_999));
+            BatchId id = id(random.nextInt(2),
+                    random.nextLong(100_000) + (random.nextBoolean() ? 0 : Long.MAX_VALUE - 99_999));
             assertThat(known.mayContain(id)).as("seed %s, %s", seed, id).isEqualTo(model.contains(id));
             BatchRanges ids = ranges(id, id(0, random.nextInt(100_000)));
             add(known, ids, DAY);

@@ -22,7 +22,8 @@ class BatchRangesTest {
         BatchRanges ranges = new BatchRanges();
         Set<BatchId> model = new HashSet<>();
         for (int i = 0; i < 20_000; i++) {
-            BatchId id = id(random.nextBoolean() ? "n-1" : "n-1-00000001", 1, 1 + random.nextInt(2), random.nextInt(3000));
+            BatchId id =
+                    id(random.nextBoolean() ? "n-1" : "n-1-00000001", 1, 1 + random.nextInt(2), random.nextInt(3000));
             if (i % 3 == 0) {
                 assertThat(ranges.contains(id)).as("seed %s, %s", seed, id).isEqualTo(model.contains(id));
             } else {

@@ -73,7 +73,8 @@ class OldAndNewFilesTest {
                     .setObservedTimeUnixNano(time + random.nextLong(DAY / 12));
             switch (file) {
                 case 0 -> record.setTimeUnixNano(time);
-                case 1 -> {}
+                case 1 -> {
+                }
                 case 4 -> record.setTimeUnixNano(i % 9 == 0 ? Long.MAX_VALUE - i / 9 : time);
                 case 5 -> record.setTimeUnixNano(i % 9 == 0 ? 1 : time).setObservedTimeUnixNano(Long.MAX_VALUE);
                 default -> record.setTimeUnixNano(i % 4 == 0 ? 0 : time);

@@ -65,7 +65,8 @@ class RetentionTest {
     /// Sends one batch per day: batch 1 for the first day, and so on.
     private static Status putDay(RunningStorage storage, int day) {
         try (RawPut put = storage.put().schema(Signal.LOGS)) {
-            put.batch(metadata("acme", id(day), 2), SealedLogs.of("acme", 2, "d" + day, SealedLogs.MIDNIGHT + (day - 1) * DAY));
+            put.batch(metadata("acme", id(day), 2),
+                    SealedLogs.of("acme", 2, "d" + day, SealedLogs.MIDNIGHT + (day - 1) * DAY));
             return put.finish();
         }
     }
@@ -73,7 +74,8 @@ class RetentionTest {
     private void keep(RunningStorage storage, Duration time) {
         for (Duration passed = Duration.ZERO; passed.compareTo(time) < 0; passed = passed.plusSeconds(30)) {
             clocks.pass(Duration.ofSeconds(30));
-            while (storage.node.keeper().step()) {}
+            while (storage.node.keeper().step()) {
+            }
         }
     }
 

@@ -128,7 +128,8 @@ public class StorageCrashTest {
     void theTornEndOfALandingFileIsCutAtEveryLength() throws Exception {
         Path home = dir.resolve("0");
         byte[] whole = Files.readAllBytes(landTwo(home));
-        long first = LandingScan.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1).offset();
+        long first = LandingScan.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
+                .offset();
         // The header is that of a process which has forced the first batch, and ended while it wrote the second.
         long nonce = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getLong(8);
         ByteBuffer.wrap(whole).put(LandingFile.header(nonce, first));
@@ -250,8 +251,10 @@ public class StorageCrashTest {
             bytes[at] ^= (byte) (1 << random.nextInt(8));
             Files.write(flipped, bytes);
             LandingScan.Contents contents = LandingScan.of(new FileDisk(), flipped);
-            boolean inPadding = LandingScan.of(new FileDisk(), landed).batches().stream().noneMatch(batch -> at >= batch.offset()
-                    && at < batch.offset() + LandingFile.ENTRY_HEAD_BYTES + batch.metadataBytes() + batch.sealedBytes());
+            boolean inPadding = LandingScan.of(new FileDisk(), landed).batches().stream()
+                    .noneMatch(batch -> at >= batch.offset()
+                            && at < batch.offset() + LandingFile.ENTRY_HEAD_BYTES + batch.metadataBytes()
+                                    + batch.sealedBytes());
             assertThat(contents.batches()).as("seed %s, byte %s", seed, at).hasSize(inPadding ? 2 : 1);
             if (inPadding) {
                 assertThat(contents.batches()).isEqualTo(LandingScan.of(new FileDisk(), landed).batches());

@@ -200,7 +200,8 @@ class CompactionTest {
             compact(storage);
 
             assertThat(storage.telemetry.alarms().standing()).hasEntrySatisfying(
-                    "storage-compaction-failed", detail -> assertThat(detail).contains(unreadable.getParent().toString()));
+                    "storage-compaction-failed",
+                    detail -> assertThat(detail).contains(unreadable.getParent().toString()));
             Files.delete(unreadable);
             Files.move(away, unreadable);
             assertThat(parquet(dir.resolve("parquet/tenant=acme"))).hasSize(Compaction.ENOUGH);
@@ -302,7 +303,8 @@ class CompactionTest {
                         clocks.advanceMillis(Duration.ofHours(1).toMillis());
                         compact(storage);
                         assertThat(parquet(dir.resolve("parquet/tenant=other"))).hasSize(1);
-                        assertThat(parquet(dir.resolve("parquet/tenant=acme"))).containsAll(read).hasSize(read.size() + 1);
+                        assertThat(parquet(dir.resolve("parquet/tenant=acme"))).containsAll(read)
+                                .hasSize(read.size() + 1);
                     }
                 }
 
@@ -333,6 +335,7 @@ class CompactionTest {
     private static ParquetFile file(int number, long bytes, int ranges, int groups) {
         DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.of(2026, 1, 1));
         Path path = Path.of("/parquet/" + partition, LandedFile.stem(number) + ".parquet");
-        return new ParquetFile(path, partition, bytes, ranges, groups, List.of(), new FileTimes(true, Map.of()), true, true);
+        return new ParquetFile(path, partition, bytes, ranges, groups, List.of(), new FileTimes(true, Map.of()), true,
+                true);
     }
 }

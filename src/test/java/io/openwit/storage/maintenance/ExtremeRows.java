@@ -30,8 +30,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// A program that draws rows with extreme repetition and sizes, and takes them through a storage: the copies for queries,
-/// conversion, merge and queries. [ExtremeRowsTest] runs it with a small heap.
+/// A program that draws rows with extreme repetition and sizes, and takes them through a storage: the copies for
+/// queries, conversion, merge and queries. [ExtremeRowsTest] runs it with a small heap.
 final class ExtremeRows {
     private static final int FILES = Compaction.ENOUGH;
 
@@ -177,7 +177,8 @@ final class ExtremeRows {
     private void put(RunningStorage storage, Batch batch) {
         sealedBytes += batch.rows().remaining();
         try (RawPut put = storage.put().schema(Signal.LOGS)) {
-            put.batch(StorageNodeTest.metadata("acme", StorageNodeTest.id(batches++), batch.header().rows()), batch.rows());
+            put.batch(StorageNodeTest.metadata("acme", StorageNodeTest.id(batches++), batch.header().rows()),
+                    batch.rows());
             assertThat(put.finish().isOk()).as("%s", put.status()).isTrue();
         }
     }

@@ -110,7 +110,7 @@ class ManyTenantsTest {
             send(storage, 0);
 
             assertThat(storage.number("select count(*) from (from logs select tenant group by 1 having count(*) = "
-                            + 2 * ROWS + ")"))
+                    + 2 * ROWS + ")"))
                     .isEqualTo(TENANTS);
         }
     }

@@ -75,7 +75,8 @@ class SetAsideTest {
         assertThat(process.alarms()).isEmpty();
         dieDuring(() -> process.converter.step());
         assertThat(process.converter.step()).isFalse();
-        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("tenant=acme", "0000000001.land");
+        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("tenant=acme",
+                "0000000001.land");
     }
 
     @Test
@@ -163,7 +164,8 @@ class SetAsideTest {
         clocks.advanceMillis(Duration.ofHours(1).toMillis());
         SteppedStore.drain(process.keeper);
 
-        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme", "attempts");
+        assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme",
+                "attempts");
         assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(Compaction.ENOUGH);
         assertThat(process.bodies()).hasSize(Compaction.ENOUGH);
     }
@@ -181,11 +183,11 @@ class SetAsideTest {
                     hasRun = true;
                     // On another thread, which would wait for any lock that the query holds.
                     pending.add(CompletableFuture.supplyAsync(() -> {
-                                process.land(OTHER);
-                                SteppedStore.drain(process.converter);
-                                SteppedStore.drain(process.keeper);
-                                return process.store.catalogue.pendingRows();
-                            })
+                        process.land(OTHER);
+                        SteppedStore.drain(process.converter);
+                        SteppedStore.drain(process.keeper);
+                        return process.store.catalogue.pendingRows();
+                    })
                             .orTimeout(1, TimeUnit.MINUTES)
                             .join());
                 }

@@ -34,7 +34,7 @@ class BatchCheckTest {
                 .read(OtlpRequests.traces(OtlpRequests.span().setStartTimeUnixNano(-1).build()))
                 .seal();
         BatchMetadata metadata = BatchMetadata.parse(("{\"batch_id\":\"" + StorageNodeTest.id(1)
-                        + "\",\"tenant\":\"acme\",\"signal\":\"traces\",\"rows\":1}")
+                + "\",\"tenant\":\"acme\",\"signal\":\"traces\",\"rows\":1}")
                 .getBytes(UTF_8));
 
         try (RootAllocator allocator = new RootAllocator()) {
@@ -82,15 +82,16 @@ class BatchCheckTest {
         List<String> texts = IntStream.range(0, 18).mapToObj(i -> i + "y".repeat(1 << 20)).toList();
 
         assertThatThrownBy(() -> check(1, _ -> repeating)).hasMessageContaining("a row expands");
-        assertThatThrownBy(() -> check(400, row -> Map.of("k", texts.get(row % 18)))).hasMessageContaining("dictionaries");
+        assertThatThrownBy(() -> check(400, row -> Map.of("k", texts.get(row % 18))))
+                .hasMessageContaining("dictionaries");
         assertThat(check(18, row -> Map.of("k", texts.get(row)))).isEqualTo(SealedLogs.MIDNIGHT);
     }
 
     @Test
     void keysAreNotComparedWithoutALimit() {
         assertThatThrownBy(() -> check(600, row -> IntStream.range(0, 1_000)
-                        .boxed()
-                        .collect(Collectors.toMap(key -> row + "." + key, _ -> ""))))
+                .boxed()
+                .collect(Collectors.toMap(key -> row + "." + key, _ -> ""))))
                 .hasMessageContaining("600000 different keys");
     }
 

@@ -79,11 +79,13 @@ class CutConnectionTest {
                 await().atMost(LIMIT).until(() -> handoff.storedBytes() >= log.endBytes());
 
                 assertThat(storage.number("select count(*) from logs")).as("seed %s", seed).isEqualTo(2L * batches);
-                assertThat(storage.number("select count(distinct body) from logs")).as("seed %s", seed).isEqualTo(2L * batches);
+                assertThat(storage.number("select count(distinct body) from logs")).as("seed %s", seed)
+                        .isEqualTo(2L * batches);
                 String endpoint = "grpc://127.0.0.1:" + proxy.port();
                 double resent = telemetry.metrics().handoffBatches.labelValues(endpoint, "resent").get();
                 double again = storage.telemetry.metrics().storageBatches.labelValues("logs", "again").get();
-                System.out.printf("%d batches, %d cuts: %.0f retransmits, %.0f of them stored before%n", batches, CUTS, resent, again);
+                System.out.printf("%d batches, %d cuts: %.0f retransmits, %.0f of them stored before%n", batches, CUTS,
+                        resent, again);
                 assertThat(resent).isGreaterThanOrEqualTo(CUTS);
                 assertThat(again).as("seed %s", seed).isPositive();
             } finally {

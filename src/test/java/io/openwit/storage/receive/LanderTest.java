@@ -161,7 +161,8 @@ class LanderTest {
             for (int batches : new int[] {1, 10, 1000}) {
                 for (int i = 0; i < batches; i++) {
                     byte[] json = metadata("acme", id(next++), 1).getBytes(UTF_8);
-                    lander.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT), verdicts::add);
+                    lander.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
+                            verdicts::add);
                 }
                 double before = telemetry.metrics().storageForces.get();
 

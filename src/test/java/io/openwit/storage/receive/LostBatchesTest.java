@@ -22,7 +22,8 @@ class LostBatchesTest {
     Path dir;
 
     private static void put(RunningStorage storage, int batch, int settled) {
-        String json = metadata("acme", id(batch), 2, 3).replace("}", settled == 0 ? "}" : ",\"settled\":\"" + id(settled) + "\"}");
+        String json = metadata("acme", id(batch), 2, 3).replace("}",
+                settled == 0 ? "}" : ",\"settled\":\"" + id(settled) + "\"}");
         try (RawPut put = storage.put().schema(Signal.LOGS)) {
             put.batch(json, SealedLogs.of("acme", 2, "b" + batch));
             assertThat(put.finish().isOk()).isTrue();
@@ -90,7 +91,8 @@ class LostBatchesTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(older))) {
             put(storage, 4, 3);
-            assertThat(storage.telemetry.alarms().standing().get(Alarm.STORAGE_SET_BACK.label())).contains(id(3), "archive restore");
+            assertThat(storage.telemetry.alarms().standing().get(Alarm.STORAGE_SET_BACK.label())).contains(id(3),
+                    "archive restore");
 
             put(storage, 5, 4);
             assertThat(storage.telemetry.alarms().standing()).containsKey(Alarm.STORAGE_SET_BACK.label());

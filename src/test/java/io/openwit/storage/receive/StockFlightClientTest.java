@@ -72,8 +72,7 @@ class StockFlightClientTest {
         ArrowReader reader = new ArrowStreamReader(new ByteArrayInputStream(Schemas.schemaMessage(signal)), allocator);
         VectorSchemaRoot root = reader.getVectorSchemaRoot();
         long tenants = root.getVector("tenant").getField().getDictionary().getId();
-        for (Map.Entry<Long, Dictionary> each :
-                reader.getDictionaryVectors().entrySet()) {
+        for (Map.Entry<Long, Dictionary> each : reader.getDictionaryVectors().entrySet()) {
             VarCharVector values = (VarCharVector) each.getValue().getVector();
             List<String> texts = each.getKey() == tenants ? List.of("acme", "other") : List.of("x");
             for (int i = 0; i < texts.size(); i++) {
@@ -148,7 +147,8 @@ class StockFlightClientTest {
     private CallStatus refusal(Schema schema, int tenant, int rows, String id) throws Exception {
         Answers answers = new Answers();
         try (ArrowReader reader = columns(Signal.LOGS);
-                VectorSchemaRoot root = schema == null ? reader.getVectorSchemaRoot() : VectorSchemaRoot.create(schema, allocator)) {
+                VectorSchemaRoot root =
+                        schema == null ? reader.getVectorSchemaRoot() : VectorSchemaRoot.create(schema, allocator)) {
             FlightClient.ClientStreamListener put =
                     client.startPut(FlightDescriptor.path("logs"), root, reader, answers);
             if (schema == null) {

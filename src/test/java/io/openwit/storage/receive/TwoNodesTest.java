@@ -248,7 +248,8 @@ class TwoNodesTest {
                             first.connect(storage);
                             second.connect(storage);
                         }
-                        default -> {}
+                        default -> {
+                        }
                     }
                 }
                 first.handOver();

@@ -27,7 +27,7 @@ class EngineTest {
             // The engine can read no file, so this extension is part of its library.
             assertThat(text(connection, "select typeof(timezone('Europe/Berlin', now()))")).isEqualTo("TIMESTAMP");
             assertThat(text(connection, "select string_agg(value, ',') from duckdb_settings() where name in"
-                            + " ('autoinstall_known_extensions', 'autoload_known_extensions', 'enable_external_access')"))
+                    + " ('autoinstall_known_extensions', 'autoload_known_extensions', 'enable_external_access')"))
                     .isEqualTo("false,false,false");
         }
     }
@@ -39,9 +39,10 @@ class EngineTest {
             StoredIncident.store(storage);
 
             assertThat(storage.json("select type, avg(value) as a, count(value) as n, count(value_int) as ints,"
-                            + " typeof(any_value(value)) as t from metrics group by type order by type"))
-                    .isEqualTo("[\n{\"type\":\"gauge\",\"a\":2.8333333333333335,\"n\":60,\"ints\":32,\"t\":\"DOUBLE\"},\n"
-                            + "{\"type\":\"sum\",\"a\":930.0,\"n\":60,\"ints\":60,\"t\":\"DOUBLE\"}\n]\n");
+                    + " typeof(any_value(value)) as t from metrics group by type order by type"))
+                    .isEqualTo(
+                            "[\n{\"type\":\"gauge\",\"a\":2.8333333333333335,\"n\":60,\"ints\":32,\"t\":\"DOUBLE\"},\n"
+                                    + "{\"type\":\"sum\",\"a\":930.0,\"n\":60,\"ints\":60,\"t\":\"DOUBLE\"}\n]\n");
         }
     }
 
@@ -63,7 +64,8 @@ class EngineTest {
                 String time = signal == Signal.TRACES ? "start_time" : "time";
 
                 String plan = text(connection, "explain select * from " + signal.label() + " where " + time
-                        + " > timestamp '2020-01-01' + interval '1 day' and " + time + " < now()::timestamp - interval '10 minutes'"
+                        + " > timestamp '2020-01-01' + interval '1 day' and " + time
+                        + " < now()::timestamp - interval '10 minutes'"
                         + " and service_name = 'cart'");
 
                 assertThat(plan.substring(plan.indexOf("READ_PARQUET")))

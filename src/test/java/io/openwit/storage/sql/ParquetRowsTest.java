@@ -130,7 +130,7 @@ class ParquetRowsTest {
                 String plan = rows.getString(2);
                 int groups = 0;
                 int of = 0;
-                for (Matcher scanned = SCANNED.matcher(plan); scanned.find(); ) {
+                for (Matcher scanned = SCANNED.matcher(plan); scanned.find();) {
                     groups += Integer.parseInt(scanned.group(1));
                     of += Integer.parseInt(scanned.group(2));
                 }

@@ -15,17 +15,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class QueryFormatsTest {
-    private static final String EVERY_TYPE = "select null as nothing, true as b, 1::tinyint as i8, 255::utinyint as u8, "
-            + "65535::usmallint as u16, 4294967295::uinteger as u32, 18446744073709551615::ubigint as u64, "
-            + "(-9223372036854775808)::bigint as i64, 170141183460469231731687303715884105727::hugeint as i128, "
-            + "1.50::decimal(5,2) as dec, 0.1::double as f64, 'nan'::double as nan, 0.5::float as f32, "
-            + "'a\"\\\n\u0001é' as text, '\\xAB\\x01'::blob as bytes, date '2026-01-02' as day, "
-            + "time '01:02:03.5' as t, timestamp '2026-01-02 03:04:05.678901' as us, "
-            + "make_timestamp_ns(1767225600000000001) as ns, 'infinity'::timestamp as ever, "
-            + "timestamptz '2026-01-02 03:04:05+01' as tz, timestamp_s '1969-12-31 23:59:59' as s, "
-            + "map {'b': 1, 'a': null} as m, [1, null] as l, {'x': 1, 'y': [{'z': 'q'}]} as st, [1, 2]::int[2] as arr, "
-            + "interval '1 day' as iv, '6f9619ff-8b86-d011-b42d-00c04fc964ff'::uuid as u, 'b'::enum('a', 'b') as e, "
-            + "sum(1) as total";
+    private static final String EVERY_TYPE =
+            "select null as nothing, true as b, 1::tinyint as i8, 255::utinyint as u8, "
+                    + "65535::usmallint as u16, 4294967295::uinteger as u32, 18446744073709551615::ubigint as u64, "
+                    + "(-9223372036854775808)::bigint as i64, 170141183460469231731687303715884105727::hugeint as i128, "
+                    + "1.50::decimal(5,2) as dec, 0.1::double as f64, 'nan'::double as nan, 0.5::float as f32, "
+                    + "'a\"\\\n\u0001é' as text, '\\xAB\\x01'::blob as bytes, date '2026-01-02' as day, "
+                    + "time '01:02:03.5' as t, timestamp '2026-01-02 03:04:05.678901' as us, "
+                    + "make_timestamp_ns(1767225600000000001) as ns, 'infinity'::timestamp as ever, "
+                    + "timestamptz '2026-01-02 03:04:05+01' as tz, timestamp_s '1969-12-31 23:59:59' as s, "
+                    + "map {'b': 1, 'a': null} as m, [1, null] as l, {'x': 1, 'y': [{'z': 'q'}]} as st, [1, 2]::int[2] as arr, "
+                    + "interval '1 day' as iv, '6f9619ff-8b86-d011-b42d-00c04fc964ff'::uuid as u, 'b'::enum('a', 'b') as e, "
+                    + "sum(1) as total";
 
     @TempDir
     static Path dir;
@@ -72,7 +73,8 @@ class QueryFormatsTest {
                 Visible.ALL,
                 new QueryCsv(out));
 
-        assertThat(out).hasToString("\"x,y\",q,empty,none,n,m\n\"a,b\",\"say \"\"hi\"\"\",\"\",,7,\"{\"\"k\"\":\"\"v\"\"}\"\n");
+        assertThat(out).hasToString(
+                "\"x,y\",q,empty,none,n,m\n\"a,b\",\"say \"\"hi\"\"\",\"\",,7,\"{\"\"k\"\":\"\"v\"\"}\"\n");
     }
 
     @Test
@@ -105,15 +107,15 @@ class QueryFormatsTest {
     @Test
     void aReaderThatHasGoneStopsTheQuery() {
         assertThatThrownBy(() -> storage.node.sql().query(
-                        "select * from range(5000)", Visible.ALL, new RowSink() {
-                            @Override
-                            public void columns(List<Column> columns) {}
+                "select * from range(5000)", Visible.ALL, new RowSink() {
+                    @Override
+                    public void columns(List<Column> columns) {}
 
-                            @Override
-                            public void row(List<Object> values) throws IOException {
-                                throw new IOException("the browser was closed");
-                            }
-                        }))
+                    @Override
+                    public void row(List<Object> values) throws IOException {
+                        throw new IOException("the browser was closed");
+                    }
+                }))
                 .isInstanceOf(IOException.class)
                 .hasMessage("the browser was closed");
     }

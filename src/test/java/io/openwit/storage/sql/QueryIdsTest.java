@@ -159,7 +159,7 @@ class QueryIdsTest {
     @Test
     void aTextColumnWithTheNameOfAnIdStaysAText() throws QueryFailedException {
         assertThat(storage.number("select count(*) from logs a, (select 'x' as trace_id) b"
-                        + " where b.trace_id = 'x' and a.trace_id = '" + SHORT + "'"))
+                + " where b.trace_id = 'x' and a.trace_id = '" + SHORT + "'"))
                 .isEqualTo(1);
     }
 }

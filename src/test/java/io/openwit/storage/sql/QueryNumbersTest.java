@@ -25,7 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QueryNumbersTest {
     /// The values of the attribute `n`. Each is also the body of its record. One more record has no attribute.
     private static final List<String> VALUES = List.of(
-            "-4", "0", "0.4", "2.5", "29.6", "30", "30.0", "3.0E1", "9007199254740992", "9007199254740993", "NaN", "n/a");
+            "-4", "0", "0.4", "2.5", "29.6", "30", "30.0", "3.0E1", "9007199254740992", "9007199254740993", "NaN",
+            "n/a");
 
     @TempDir
     static Path dir;
@@ -57,76 +58,76 @@ class QueryNumbersTest {
             delimiter = '|',
             quoteCharacter = '`',
             textBlock = """
-            N = 0 | 0
-            N = 30 | 30 30.0 3.0E1
-            30 = N | 30 30.0 3.0E1
-            N = 2.50 | 2.5
-            N = -4 | -4
-            N = 3e1 | 30 30.0 3.0E1
-            N = 3_0 | 30 30.0 3.0E1
-            N != 30 and time < make_timestamp_ns(1000008) | -4 0 0.4 2.5 29.6
-            N <> 2.50 and len(body) = 3 | 0.4 NaN n/a
-            not (N = 2.50) and len(body) = 3 | 0.4 NaN n/a
-            N < 0.5 | -4 0 0.4
-            1e3 < N | 9007199254740992 9007199254740993
-            N in (0, 2.50, -4) | -4 0 2.5
-            N in (3e1, 'n/a', '0.40') | 30 30.0 3.0E1 n/a
-            N not in (30, 0.4, 'NaN') and N not in (9007199254740992) | -4 0 2.5 29.6 9007199254740993 n/a
-            N in (0, null) | 0
-            0 in (N, attributes['other']) | 0
-            N in [0, 2.5] | 0 2.5
-            N = any([0, 2.5]) | 0 2.5
-            N < all([1, 2.5]) and N > -9 | -4 0 0.4
-            N in (select 0 union select 2.5) | 0 2.5
-            N in (values (0), (3)) | 0
-            N > all(select range from range(31)) and N < 1e20 | 9007199254740992 9007199254740993
-            0 in (select N) | 0
-            list_contains(map_values(attributes), 0) | 0
-            N between 0 and 2.5 | 0 0.4 2.5
-            N between 1 and '29.9' | 2.5 29.6
-            N not between 0 and 1e16 | -4
-            N is not distinct from 0 | 0
-            N is distinct from 30 and len(body) = 4 | 29.6 none
-            case N when 0 then true when 3 then true end | 0
-            nullif(N, 0) is null | 0 none
-            (N, 1) = (0, 1) | 0
-            (N, flags) in ((0, 30), (3, 30)) | 0
-            (N, flags) in (select 0, 30) | 0
-            N = 9007199254740993 | 9007199254740993
-            N > 9007199254740992 | 9007199254740993
-            N between 31 and 9007199254740992 | 9007199254740992
-            N in (9007199254740993, 0.4) | 0.4 9007199254740993
-            N != 9007199254740993 and N > 31 | 9007199254740992
-            N = 9007199254740992 + 1 | 9007199254740993
-            N = 10 * 3 | 30 30.0 3.0E1
-            N = 5 / 2 | 2.5
-            N = -(2 + 2) | -4
-            N = 0::bigint | 0
-            N = 0.4::float | 0.4
-            N = abs(-30) | 30 30.0 3.0E1
-            N = (select 0) | 0
-            N = epoch_ms(time - time) | 0
-            N = flags | 30 30.0 3.0E1
-            N >= flags - 1 and N < flags | 29.6
-            (json_object('a', N)::json).a = 0 | 0
-            json(json_object('a', N))['a'] = 0 | 0
-            attributes.n = 0 | 0
-            logs.attributes.n = 0 | 0
-            logs.attributes['n'] = 0 | 0
-            element_at(attributes, 'n')[1] = 0 | 0
-            coalesce(resource['n'], scope.n, N, '7') = 0 | 0
-            map {'a': N}['a'] = 0 | 0
-            flatten([list_prepend(N, ['1'])])[1] = 0 | 0
-            list_has_any([N], [0, 2.5]) | 0 2.5
-            trim(N) = 0 | 0
-            body = 0 | 0
-            json_extract(try_cast(N as json), '$') = 0 | 0
-            (try_cast(N as json) -> '$') = 0 | 0
-            len(list_filter(map_entries(attributes), lambda e: e.value = 0)) > 0 | 0
-            N = '30' | 30
-            number(N) > 29.9 and number(N) < 31 | 30 30.0 3.0E1
-            number(N) is null | NaN n/a none
-            """)
+                    N = 0 | 0
+                    N = 30 | 30 30.0 3.0E1
+                    30 = N | 30 30.0 3.0E1
+                    N = 2.50 | 2.5
+                    N = -4 | -4
+                    N = 3e1 | 30 30.0 3.0E1
+                    N = 3_0 | 30 30.0 3.0E1
+                    N != 30 and time < make_timestamp_ns(1000008) | -4 0 0.4 2.5 29.6
+                    N <> 2.50 and len(body) = 3 | 0.4 NaN n/a
+                    not (N = 2.50) and len(body) = 3 | 0.4 NaN n/a
+                    N < 0.5 | -4 0 0.4
+                    1e3 < N | 9007199254740992 9007199254740993
+                    N in (0, 2.50, -4) | -4 0 2.5
+                    N in (3e1, 'n/a', '0.40') | 30 30.0 3.0E1 n/a
+                    N not in (30, 0.4, 'NaN') and N not in (9007199254740992) | -4 0 2.5 29.6 9007199254740993 n/a
+                    N in (0, null) | 0
+                    0 in (N, attributes['other']) | 0
+                    N in [0, 2.5] | 0 2.5
+                    N = any([0, 2.5]) | 0 2.5
+                    N < all([1, 2.5]) and N > -9 | -4 0 0.4
+                    N in (select 0 union select 2.5) | 0 2.5
+                    N in (values (0), (3)) | 0
+                    N > all(select range from range(31)) and N < 1e20 | 9007199254740992 9007199254740993
+                    0 in (select N) | 0
+                    list_contains(map_values(attributes), 0) | 0
+                    N between 0 and 2.5 | 0 0.4 2.5
+                    N between 1 and '29.9' | 2.5 29.6
+                    N not between 0 and 1e16 | -4
+                    N is not distinct from 0 | 0
+                    N is distinct from 30 and len(body) = 4 | 29.6 none
+                    case N when 0 then true when 3 then true end | 0
+                    nullif(N, 0) is null | 0 none
+                    (N, 1) = (0, 1) | 0
+                    (N, flags) in ((0, 30), (3, 30)) | 0
+                    (N, flags) in (select 0, 30) | 0
+                    N = 9007199254740993 | 9007199254740993
+                    N > 9007199254740992 | 9007199254740993
+                    N between 31 and 9007199254740992 | 9007199254740992
+                    N in (9007199254740993, 0.4) | 0.4 9007199254740993
+                    N != 9007199254740993 and N > 31 | 9007199254740992
+                    N = 9007199254740992 + 1 | 9007199254740993
+                    N = 10 * 3 | 30 30.0 3.0E1
+                    N = 5 / 2 | 2.5
+                    N = -(2 + 2) | -4
+                    N = 0::bigint | 0
+                    N = 0.4::float | 0.4
+                    N = abs(-30) | 30 30.0 3.0E1
+                    N = (select 0) | 0
+                    N = epoch_ms(time - time) | 0
+                    N = flags | 30 30.0 3.0E1
+                    N >= flags - 1 and N < flags | 29.6
+                    (json_object('a', N)::json).a = 0 | 0
+                    json(json_object('a', N))['a'] = 0 | 0
+                    attributes.n = 0 | 0
+                    logs.attributes.n = 0 | 0
+                    logs.attributes['n'] = 0 | 0
+                    element_at(attributes, 'n')[1] = 0 | 0
+                    coalesce(resource['n'], scope.n, N, '7') = 0 | 0
+                    map {'a': N}['a'] = 0 | 0
+                    flatten([list_prepend(N, ['1'])])[1] = 0 | 0
+                    list_has_any([N], [0, 2.5]) | 0 2.5
+                    trim(N) = 0 | 0
+                    body = 0 | 0
+                    json_extract(try_cast(N as json), '$') = 0 | 0
+                    (try_cast(N as json) -> '$') = 0 | 0
+                    len(list_filter(map_entries(attributes), lambda e: e.value = 0)) > 0 | 0
+                    N = '30' | 30
+                    number(N) > 29.9 and number(N) < 31 | 30 30.0 3.0E1
+                    number(N) is null | NaN n/a none
+                    """)
     void aConditionComparesNumbers(String condition, String bodies) throws QueryFailedException {
         String sql = "select string_agg(body, ' ' order by time) as b from logs where " + condition;
 
@@ -209,14 +210,14 @@ class QueryNumbersTest {
     @Test
     void aLiteralTextIsNotRoundedEither() throws QueryFailedException {
         assertThat(storage.json("select distinct flags = '29.6' as a, flags in ('30.4', '7') as b, flags > '29.6' as c,"
-                        + " flags = '3.0e1' as d, flags = '30' as e from logs"))
+                + " flags = '3.0e1' as d, flags = '30' as e from logs"))
                 .contains("{\"a\":false,\"b\":false,\"c\":true,\"d\":true,\"e\":true}");
     }
 
     @Test
     void aComparisonKeepsTheNameOfItsColumnAndCanBeGrouped() throws QueryFailedException {
         assertThat(storage.json("select attributes['n'] = 30, count(*) as n from logs"
-                        + " group by attributes['n'] = 30 having n = 3"))
+                + " group by attributes['n'] = 30 having n = 3"))
                 .isEqualTo("[\n{\"(attributes['n'] = 30)\":true,\"n\":3}\n]\n");
     }
 

@@ -157,7 +157,8 @@ class QueryTimesTest {
                 "event_time at time zone 'UTC-3:30' = '2026-07-01 19:00:00.123456789'"
             })
     void anOffsetCountsWhereverATextIsUsedAsATime(String condition) throws QueryFailedException {
-        String sql = "select body from logs where " + condition.replace("TEXT", "'2026-07-02 00:30:00.123456789 +02:00'");
+        String sql =
+                "select body from logs where " + condition.replace("TEXT", "'2026-07-02 00:30:00.123456789 +02:00'");
 
         assertThat(storage.json(sql)).isEqualTo("[\n{\"body\":\"2026-07-01T22:30:00.123456789Z\"}\n]\n");
     }
@@ -190,16 +191,18 @@ class QueryTimesTest {
 
         assertThat(storage.json("select event_time at time zone 'Europe/Berlin' as t" + past))
                 .isEqualTo("[\n{\"t\":" + winter + "},\n{\"t\":" + summer + "}\n]\n");
-        assertThat(storage.json("select t from (select event_time, event_time at time zone 'Europe/Berlin' as t from logs)"
+        assertThat(
+                storage.json("select t from (select event_time, event_time at time zone 'Europe/Berlin' as t from logs)"
                         + " as logs where event_time < '2026-08-01' order by event_time"))
                 .contains(winter, summer);
-        assertThat(storage.json("with l(utc, t) as (select event_time, event_time at time zone 'Europe/Berlin' from logs)"
+        assertThat(
+                storage.json("with l(utc, t) as (select event_time, event_time at time zone 'Europe/Berlin' from logs)"
                         + " select t at time zone 'Europe/Berlin' = utc as same from l"))
                 .doesNotContain("false");
         assertThat(storage.json("select hour(max(event_time) at time zone 'Europe/Berlin') as a,"
-                        + " date_trunc('hour', max(event_time)) at time zone 'Europe/Berlin' as b,"
-                        + " hour((max(event_time) - interval '1 hour') at time zone 'Europe/Berlin') as c"
-                        + " from logs where event_time < '2026-08-01'"))
+                + " date_trunc('hour', max(event_time)) at time zone 'Europe/Berlin' as b,"
+                + " hour((max(event_time) - interval '1 hour') at time zone 'Europe/Berlin') as c"
+                + " from logs where event_time < '2026-08-01'"))
                 .isEqualTo("[\n{\"a\":0,\"b\":\"2026-07-02T00:00:00.000000000\",\"c\":23}\n]\n");
     }
 
@@ -208,17 +211,18 @@ class QueryTimesTest {
         assertThat(storage.json("select typeof(event_time) as t, typeof(event_time - time) as d from logs limit 1"))
                 .isEqualTo("[\n{\"t\":\"TIMESTAMP_NS\",\"d\":\"INTERVAL\"}\n]\n");
         assertThat(storage.json("select column_name as c from (describe select now(), current_timestamp,"
-                        + " date_trunc('hour', now()), time at time zone 'UTC', count(*), now() as n from logs group by all)"))
-                .isEqualTo("[\n{\"c\":\"now()\"},\n{\"c\":\"current_timestamp\"},\n{\"c\":\"date_trunc('hour', now())\"},\n"
-                        + "{\"c\":\"timezone('UTC', \\\"time\\\")\"},\n{\"c\":\"count_star()\"},\n{\"c\":\"n\"}\n]\n");
+                + " date_trunc('hour', now()), time at time zone 'UTC', count(*), now() as n from logs group by all)"))
+                .isEqualTo(
+                        "[\n{\"c\":\"now()\"},\n{\"c\":\"current_timestamp\"},\n{\"c\":\"date_trunc('hour', now())\"},\n"
+                                + "{\"c\":\"timezone('UTC', \\\"time\\\")\"},\n{\"c\":\"count_star()\"},\n{\"c\":\"n\"}\n]\n");
     }
 
     @Test
     void textsCommentsAndNamesAreLeftAlone() throws QueryFailedException {
         assertThat(storage.json("select 'now() at time zone' as a, now, \"now()\", current_timestamp, -- now()\n"
-                        + " '2026-07-01T10:00:00+02:00' as text, '2026-07-01T10:00:00+02:00' = body as same"
-                        + " from (select 1 as now, 2 as \"now()\", 3 as current_timestamp, 'x' as body) /* now() */"
-                        + " where now = 1 and now() > '2026-01-01'"))
+                + " '2026-07-01T10:00:00+02:00' as text, '2026-07-01T10:00:00+02:00' = body as same"
+                + " from (select 1 as now, 2 as \"now()\", 3 as current_timestamp, 'x' as body) /* now() */"
+                + " where now = 1 and now() > '2026-01-01'"))
                 .isEqualTo("[\n{\"a\":\"now() at time zone\",\"now\":1,\"now()\":2,\"current_timestamp\":3,"
                         + "\"text\":\"2026-07-01T10:00:00+02:00\",\"same\":false}\n]\n");
     }

@@ -32,8 +32,8 @@ class SqlFunctionsTest {
 
         assertThat(macros)
                 .containsEntry("nullif", 2)
-                .allSatisfy((name, uses) ->
-                        assertThat(SqlFunctions.usesOfArguments(name)).as(name).isGreaterThanOrEqualTo(uses));
+                .allSatisfy((name, uses) -> assertThat(SqlFunctions.usesOfArguments(name)).as(name)
+                        .isGreaterThanOrEqualTo(uses));
     }
 
     /// @param query returns names of functions, each with a number

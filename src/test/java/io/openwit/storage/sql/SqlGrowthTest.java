@@ -42,19 +42,19 @@ class SqlGrowthTest {
             delimiter = '|',
             quoteCharacter = '~',
             textBlock = """
-            case @ when 1 then 2 when 3 then 4 end | 12 | for each `when`
-            CASE(@)WHEN 1 THEN 2 WHEN 3 THEN 4. END | 12 | for each `when`
-            case @ + {'end': 1}.end when 1 then 2 when 3 then 4 end | 12 | for each `when`
-            case /* /* */ end */ @ + len(e'\\' end') when len($a$ ' $a$) then 2 when 3 then 4 end | 12 | for each `when`
-            array(select 1 order by @)[1] | 13 | its `order by`
-            (select sum(1) over w + avg(1) over w window w as (order by @)) | 11 | named window
-            nullif(@, 1) | 15 | `nullif` repeats
-            split_part((@)::varchar, ',', 1) | 14 | `split_part` repeats
-            (@ between 1 and 2)::int | 8 | `between` repeats
-            (@ in (1, 2, 3))::int | 9 | `in` repeats
-            switch(@, map {1: 2, 3: 4}) | 6 | `switch` repeats
-            list_transform([1], lambda x: @)[1] | 14 | lambda
-            """)
+                    case @ when 1 then 2 when 3 then 4 end | 12 | for each `when`
+                    CASE(@)WHEN 1 THEN 2 WHEN 3 THEN 4. END | 12 | for each `when`
+                    case @ + {'end': 1}.end when 1 then 2 when 3 then 4 end | 12 | for each `when`
+                    case /* /* */ end */ @ + len(e'\\' end') when len($a$ ' $a$) then 2 when 3 then 4 end | 12 | for each `when`
+                    array(select 1 order by @)[1] | 13 | its `order by`
+                    (select sum(1) over w + avg(1) over w window w as (order by @)) | 11 | named window
+                    nullif(@, 1) | 15 | `nullif` repeats
+                    split_part((@)::varchar, ',', 1) | 14 | `split_part` repeats
+                    (@ between 1 and 2)::int | 8 | `between` repeats
+                    (@ in (1, 2, 3))::int | 9 | `in` repeats
+                    switch(@, map {1: 2, 3: 4}) | 6 | `switch` repeats
+                    list_transform([1], lambda x: @)[1] | 14 | lambda
+                    """)
     void anExpressionThatMultipliesWithEachLevelIsRefused(String level, int depth, String cause) throws Exception {
         assertThat(storage.json("select " + nested(level, 2, "1") + " as v")).contains("\"v\"");
         assertRefused("select " + nested(level, depth, "1"), cause);
@@ -65,11 +65,11 @@ class SqlGrowthTest {
     @CsvSource(
             delimiter = '|',
             textBlock = """
-            with t as not materialized (@) from t union all from t | 8 | `not materialized`
-            unpivot (@) on a into name n value a | 14 | their source
-            select *, * from (@) | 13 | 4096 columns
-            select {p: a, q: a} as a from (@) | 13 | 4096 columns
-            """)
+                    with t as not materialized (@) from t union all from t | 8 | `not materialized`
+                    unpivot (@) on a into name n value a | 14 | their source
+                    select *, * from (@) | 13 | 4096 columns
+                    select {p: a, q: a} as a from (@) | 13 | 4096 columns
+                    """)
     void aQueryThatMultipliesWithEachLevelIsRefused(String level, int depth, String cause) throws Exception {
         assertThat(storage.json(nested(level, 2, "select 1 as a"))).contains("1");
         assertRefused(nested(level, depth, "select 1 as a"), cause);
@@ -103,7 +103,8 @@ class SqlGrowthTest {
     /// overflow would end the JVM of this test.
     @Test
     void aChainOfStepsThatBecomesADeepPlanIsAnswered() throws QueryFailedException {
-        String steps = list(40, ", ", i -> "t" + (i + 1) + " as (" + nested("from (@ limit 9)", 20, "from t" + i) + ")");
+        String steps =
+                list(40, ", ", i -> "t" + (i + 1) + " as (" + nested("from (@ limit 9)", 20, "from t" + i) + ")");
 
         assertThat(storage.number("with t0 as (from range(2)), " + steps + " select count(*) from t40")).isEqualTo(2);
     }

@@ -203,7 +203,8 @@ class SqlGuardTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"select 1; select 2", "selec 1", "select $1", "select ?", "", ";", "-- nothing", "select \0"})
+    @ValueSource(
+            strings = {"select 1; select 2", "selec 1", "select $1", "select ?", "", ";", "-- nothing", "select \0"})
     void textThatIsNotOneValidStatementIsRefusedWithOneLine(String sql) {
         assertThatThrownBy(() -> storage.json(sql, ACME))
                 .isInstanceOfSatisfying(QueryFailedException.class, refusal -> {
@@ -352,7 +353,8 @@ class SqlGuardTest {
     void everyAggregateOfTheEngineIsKnownAsOne() throws Exception {
         try (Connection engine = DriverManager.getConnection("jdbc:duckdb:");
                 ResultSet names = engine.createStatement()
-                        .executeQuery("select function_name from duckdb_functions() where function_type = 'aggregate'")) {
+                        .executeQuery(
+                                "select function_name from duckdb_functions() where function_type = 'aggregate'")) {
             while (names.next()) {
                 String name = names.getString(1);
                 assertThat(SqlFunctions.isAggregate(name)).as(name).isEqualTo(SqlFunctions.allows(name));
@@ -368,9 +370,11 @@ class SqlGuardTest {
 
     @Test
     void aRowThatWouldFillTheHeapIsRefused() {
-        for (String sql : List.of("select list({'a': range}) from range(1000000)", "select string_agg('0123456789012345678901234567890123456789', '') from range(500000)")) {
+        for (String sql : List.of("select list({'a': range}) from range(1000000)",
+                "select string_agg('0123456789012345678901234567890123456789', '') from range(500000)")) {
             assertThatThrownBy(() -> storage.json(sql, ACME))
-                    .isInstanceOfSatisfying(QueryFailedException.class, e -> assertThat(e.reason()).isEqualTo(Reason.TOO_LARGE))
+                    .isInstanceOfSatisfying(QueryFailedException.class,
+                            e -> assertThat(e.reason()).isEqualTo(Reason.TOO_LARGE))
                     .hasMessageContaining("a row of the result");
         }
     }
@@ -379,7 +383,8 @@ class SqlGuardTest {
     void aTextOfTheQueryIsNotTakenForTheEnginesEnd() {
         for (String text : List.of("INTERNAL Error", "FATAL Error", "database has been invalidated")) {
             assertThatThrownBy(() -> storage.json("select '" + text + "'::int", ACME))
-                    .isInstanceOfSatisfying(QueryFailedException.class, e -> assertThat(e.reason()).isEqualTo(Reason.INVALID));
+                    .isInstanceOfSatisfying(QueryFailedException.class,
+                            e -> assertThat(e.reason()).isEqualTo(Reason.INVALID));
         }
     }
 

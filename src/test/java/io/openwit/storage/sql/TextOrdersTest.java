@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests the warning about numbers that are ordered as texts. The attribute `ms` has only numbers. The attribute `mixed`
-/// has the same numbers, except in the record with the body `odd`.
+/// Tests the warning about numbers that are ordered as texts. The attribute `ms` has only numbers. The attribute
+/// `mixed` has the same numbers, except in the record with the body `odd`.
 class TextOrdersTest {
     @TempDir
     static Path dir;
@@ -189,7 +189,7 @@ class TextOrdersTest {
     @Test
     void numberGivesTheRightOrder() throws QueryFailedException {
         assertThat(storage.json("select max(n) as a, min(n) as b, median(n) as c, quantile_cont(n, 0.75) as d"
-                        + " from (select number(attributes['ms']) as n from logs)"))
+                + " from (select number(attributes['ms']) as n from logs)"))
                 .contains("{\"a\":2500.0,\"b\":7.0,\"c\":64.5,\"d\":300.0}");
     }
 

@@ -39,26 +39,26 @@ class TimeFiltersTest {
             delimiter = '|',
             quoteCharacter = '`',
             textBlock = """
-            from logs where time > '2026-07-01' | time 2026-07-01 to ever
-            from logs where time >= '2026-07-01' and severity > 5 and time < timestamp '2026-07-02' | time 2026-07-01 to 2026-07-02
-            from logs where (time > '2026-07-01' and body = 'x') and (time > '2026-07-03' and time < '2026-07-09') | time 2026-07-03 to 2026-07-09
-            from logs where '2026-07-01' < time and date '2026-07-02' >= time | time 2026-07-01 to 2026-07-02
-            from logs where event_time between '2026-07-01' and '2026-07-02' | event_time 2026-07-01 to 2026-07-02
-            from logs where observed_time = '2026-07-02T02:00+02:00' | observed_time 2026-07-02 to 2026-07-02
-            from logs where event_time >= timestamp '2026-07-01 02:00' at time zone 'Europe/Berlin' | event_time 2026-07-01 to ever
-            from logs where time > timestamp '2026-07-01' - interval '1 day' and time < date '2026-07-01' + to_days(2) * 2 | time 2026-06-30 to 2026-07-05
-            from logs where "Time" > '2026-07-01' | time 2026-07-01 to ever
-            select time from LOGS where logs.time > '2026-07-01' | time 2026-07-01 to ever
-            select l.time as t from logs as L where l.time > '2026-07-01' and t < '2026-07-02' | time 2026-07-01 to ever
-            from logs, traces where event_time > '2026-07-01' and start_time > '2026-07-05' | event_time 2026-07-01 to ever
-            from logs l join traces t on l.trace_id = t.trace_id where l.event_time > '2026-07-01' | event_time 2026-07-01 to ever
-            from logs l left join traces t on l.trace_id = t.trace_id where l.time > '2026-07-01' | time 2026-07-01 to ever
-            select count(*) from (from logs where time > '2026-07-01' limit 5) | time 2026-07-01 to ever
-            with l as (from logs where time > '2026-07-01') select (select count(*) from l), max(time) from l | time 2026-07-01 to ever
-            from logs where time > '2026-07-01' union all from logs where time > '2026-07-03' and time < '2026-07-04' | time 2026-07-01 to ever
-            select (select count(*) from logs where time < '2026-07-01') from logs where time < '2026-07-03' | time ever to 2026-07-03
-            explain from logs where time > '2026-07-01' | time 2026-07-01 to ever
-            """)
+                    from logs where time > '2026-07-01' | time 2026-07-01 to ever
+                    from logs where time >= '2026-07-01' and severity > 5 and time < timestamp '2026-07-02' | time 2026-07-01 to 2026-07-02
+                    from logs where (time > '2026-07-01' and body = 'x') and (time > '2026-07-03' and time < '2026-07-09') | time 2026-07-03 to 2026-07-09
+                    from logs where '2026-07-01' < time and date '2026-07-02' >= time | time 2026-07-01 to 2026-07-02
+                    from logs where event_time between '2026-07-01' and '2026-07-02' | event_time 2026-07-01 to 2026-07-02
+                    from logs where observed_time = '2026-07-02T02:00+02:00' | observed_time 2026-07-02 to 2026-07-02
+                    from logs where event_time >= timestamp '2026-07-01 02:00' at time zone 'Europe/Berlin' | event_time 2026-07-01 to ever
+                    from logs where time > timestamp '2026-07-01' - interval '1 day' and time < date '2026-07-01' + to_days(2) * 2 | time 2026-06-30 to 2026-07-05
+                    from logs where "Time" > '2026-07-01' | time 2026-07-01 to ever
+                    select time from LOGS where logs.time > '2026-07-01' | time 2026-07-01 to ever
+                    select l.time as t from logs as L where l.time > '2026-07-01' and t < '2026-07-02' | time 2026-07-01 to ever
+                    from logs, traces where event_time > '2026-07-01' and start_time > '2026-07-05' | event_time 2026-07-01 to ever
+                    from logs l join traces t on l.trace_id = t.trace_id where l.event_time > '2026-07-01' | event_time 2026-07-01 to ever
+                    from logs l left join traces t on l.trace_id = t.trace_id where l.time > '2026-07-01' | time 2026-07-01 to ever
+                    select count(*) from (from logs where time > '2026-07-01' limit 5) | time 2026-07-01 to ever
+                    with l as (from logs where time > '2026-07-01') select (select count(*) from l), max(time) from l | time 2026-07-01 to ever
+                    from logs where time > '2026-07-01' union all from logs where time > '2026-07-03' and time < '2026-07-04' | time 2026-07-01 to ever
+                    select (select count(*) from logs where time < '2026-07-01') from logs where time < '2026-07-03' | time ever to 2026-07-03
+                    explain from logs where time > '2026-07-01' | time 2026-07-01 to ever
+                    """)
     void aConditionOnATimeLimitsWhatIsNeeded(String sql, String expected) throws Exception {
         assertThat(needed(sql, Signal.LOGS)).isEqualTo(expected);
     }
@@ -130,9 +130,9 @@ class TimeFiltersTest {
     private static String needed(String sql, Signal signal) throws Exception {
         return new TreeMap<>(neededTimes(SqlStatement.read(connection, sql), signal).periods())
                 .entrySet().stream()
-                        .map(entry -> entry.getKey() + " " + day(entry.getValue().from()) + " to "
-                                + day(entry.getValue().to()))
-                        .collect(Collectors.joining(", "));
+                .map(entry -> entry.getKey() + " " + day(entry.getValue().from()) + " to "
+                        + day(entry.getValue().to()))
+                .collect(Collectors.joining(", "));
     }
 
     private static NeededTimes neededTimes(SqlStatement statement, Signal signal) throws SQLException {
