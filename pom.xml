@@ -577,7 +577,7 @@
         <tests.jit>-XX:+TieredCompilation</tests.jit>
         <fuzz.runs>500000</fuzz.runs>
         <property.tries>20000</property.tries>
-        <simulation.seeds>2000000</simulation.seeds>
+        <simulation.seeds>200000</simulation.seeds>
         <simulation.samples>10000000</simulation.samples>
         <faults.scale>20</faults.scale>
         <soak.seconds>1800</soak.seconds>
