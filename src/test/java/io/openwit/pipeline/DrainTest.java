@@ -73,6 +73,8 @@ class DrainTest {
 
     private void drainWithoutPostgres(RunningNode node, RunningNode control, PostgresProcess postgres)
             throws Exception {
+        // A node is empty only when Postgres has all its batches.
+        node.awaitDone("metastore", LIMIT);
         postgres.kill();
         assertThat(command(node, "drain").out()).contains("n1 is empty and may be stopped");
         assertThat(post(node, 20).statusCode()).isEqualTo(503);
