@@ -178,12 +178,11 @@ class TidyTest {
         assertThat(promises).isNotEmpty().allSatisfy(promise -> assertNamesTests(promise.group(1), promise.group(2)));
     }
 
-    /// `performance.md` may name the tests that guard its figures.
     @Test
     void pagesForUsersNameNoTest() {
         List<String> named = new ArrayList<>();
         for (Path page : documents()) {
-            if (page.startsWith(DOCS) && !page.startsWith(DOCS.resolve("internals")) && !page.endsWith("performance.md")) {
+            if (page.startsWith(DOCS) && !page.startsWith(DOCS.resolve("internals"))) {
                 TEST_CLASS.matcher(read(page)).results().forEach(test -> named.add(ROOT.relativize(page) + ": " + test.group()));
             }
         }
