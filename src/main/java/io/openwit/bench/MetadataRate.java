@@ -53,7 +53,7 @@ final class MetadataRate {
                         new SecureRandom());
                 MetadataDatabase database = new MetadataDatabase(postgres.connectionString(), 2)) {
             Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-            Follower follower = node.node().log().follower("metastore", false);
+            Follower follower = node.node().wal().follower("metastore", false);
             Metastore metastore = new Metastore(
                     new BatchTables(database, 1, Long.MAX_VALUE),
                     follower,

@@ -120,12 +120,12 @@ final class ReplayRate {
         Loops loops = new Loops(telemetry.alarms(), Duration.ofSeconds(1));
         try (WalNode node = WalNode.open(directory.resolve("replay"), Behind.STANDING, 3 * GIB, true, clocks);
                 AnsweringEndpoint endpoint = new AnsweringEndpoint()) {
-            Follower follower = node.node().log().follower("handoff", true);
+            Follower follower = node.node().wal().follower("handoff", true);
             Traffic traffic = new Traffic(node, batch);
             while (clocks.monotonicNanos() - traffic.began < backlog.toNanos()) {
                 traffic.go();
             }
-            double writtenPerSecond = perSecond(node.node().log().durable().bytes(), traffic.began);
+            double writtenPerSecond = perSecond(node.node().wal().durable().bytes(), traffic.began);
             long waiting = traffic.sent;
             FlightEndpoint to = new FlightEndpoint("127.0.0.1", endpoint.port());
             try (Handoff handoff = new Handoff(

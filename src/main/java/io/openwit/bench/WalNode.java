@@ -82,7 +82,7 @@ public final class WalNode implements AutoCloseable {
     private record Passing(Follower follower, IngestNode node) implements Stepper {
         @Override
         public boolean step() {
-            WalPosition durable = node.log().durable();
+            WalPosition durable = node.wal().durable();
             if (durable.compareTo(follower.durable()) > 0) {
                 try {
                     follower.rewind(durable);
@@ -138,7 +138,7 @@ public final class WalNode implements AutoCloseable {
         this.disk = disk;
         this.node = node;
         loops = new Loops(telemetry.alarms(), Duration.ofSeconds(1));
-        follower = node.log().follower("bench", true);
+        follower = node.wal().follower("bench", true);
         writer = new WriterThread(node.writeLoop());
         archive = behind == Behind.ARCHIVING
                 ? new Archive(

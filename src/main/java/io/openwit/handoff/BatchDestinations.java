@@ -73,19 +73,19 @@ public final class BatchDestinations {
     /// Reads the stored lists, adds the configured one if it differs from the last, and makes the result durable.
     ///
     /// @param directory of the WAL
-    /// @param log the WAL, just opened, before any follower of the handoff is opened
+    /// @param wal the WAL, just opened, before any follower of the handoff is opened
     /// @param now the configured endpoints, each name once
     /// @throws IOException the disk failed, there are too many endpoints, or the file is damaged and there are several
     ///     endpoints; the message says what to do
-    public static BatchDestinations open(Disk disk, Path directory, Wal log, List<Destination> now) throws IOException {
+    public static BatchDestinations open(Disk disk, Path directory, Wal wal, List<Destination> now) throws IOException {
         Path path = directory.resolve(FILE);
         String before = disk.exists(path) ? read(disk, path) : "";
-        BatchDestinations destinations = new BatchDestinations(erasOf(path, before, log, now));
+        BatchDestinations destinations = new BatchDestinations(erasOf(path, before, wal, now));
         if (destinations.eras.isEmpty()) {
-            destinations.eras.put(firstOfAll(log), Era.of(now));
+            destinations.eras.put(firstOfAll(wal), Era.of(now));
         }
-        destinations.change(now, log.durable().bytes());
-        destinations.forgetWhatIsDone(log);
+        destinations.change(now, wal.durable().bytes());
+        destinations.forgetWhatIsDone(wal);
         if (destinations.endpoints().size() > MAX_ENDPOINTS) {
             throw new IOException("there are more than " + MAX_ENDPOINTS + " endpoints, counting those that have left"
                     + " handoff.flight.endpoints and are owed batches: " + destinations.endpoints());
@@ -94,7 +94,7 @@ public final class BatchDestinations {
         if (!after.equals(before)) {
             disk.replace(path, ByteBuffer.wrap(after.getBytes(UTF_8)));
         }
-        destinations.updateFollowers(log.followers());
+        destinations.updateFollowers(wal.followers());
         return destinations;
     }
 
@@ -119,14 +119,14 @@ public final class BatchDestinations {
 
     /// Reads the lists. If the file is damaged and there was never more than one endpoint, there are none, and that
     /// endpoint gets all that is left.
-    private static TreeMap<Long, Era> erasOf(Path path, String text, Wal log, List<Destination> now)
+    private static TreeMap<Long, Era> erasOf(Path path, String text, Wal wal, List<Destination> now)
             throws IOException {
         try {
             return parse(text);
         } catch (IllegalArgumentException e) {
             String damage = path + " is damaged (" + e.getMessage()
                     + "): it says which endpoint each batch of the WAL goes to.";
-            Set<String> others = new HashSet<>(log.followers().positions().keySet());
+            Set<String> others = new HashSet<>(wal.followers().positions().keySet());
             others.removeIf(name -> !Destination.isFollower(name) || name.equals(now.getFirst().follower()));
             if (now.size() > 1 || !others.isEmpty()) {
                 throw new IOException(
@@ -167,16 +167,16 @@ public final class BatchDestinations {
     /// Finds where the first list begins if there is no file, as in the WAL of an earlier release. All endpoints then
     /// begin at the follower that is farthest behind, so that no batch is lost. An endpoint recognises by its id a
     /// batch that it has already.
-    private static long firstOfAll(Wal log) throws IOException {
-        Map<String, WalPosition> positions = log.followers().positions();
+    private static long firstOfAll(Wal wal) throws IOException {
+        Map<String, WalPosition> positions = wal.followers().positions();
         positions.keySet().removeIf(name -> !Destination.isFollower(name));
         if (positions.isEmpty()) {
             return 0;
         }
         WalPosition last = Collections.min(positions.values());
-        WalPosition first = last.compareTo(log.oldest()) < 0 ? log.oldest() : last;
+        WalPosition first = last.compareTo(wal.oldest()) < 0 ? wal.oldest() : last;
         for (String name : positions.keySet()) {
-            log.followers().moveBack(name, first);
+            wal.followers().moveBack(name, first);
         }
         return first.bytes();
     }
@@ -208,11 +208,11 @@ public final class BatchDestinations {
         return now;
     }
 
-    private void forgetWhatIsDone(Wal log) throws IOException {
+    private void forgetWhatIsDone(Wal wal) throws IOException {
         while (eras.size() > 1) {
             WalPosition end = new WalPosition(eras.higherKey(eras.firstKey()));
             for (Destination endpoint : eras.firstEntry().getValue().endpoints()) {
-                if (log.followers().isOwed(endpoint.follower(), end)) {
+                if (wal.followers().isOwed(endpoint.follower(), end)) {
                     return;
                 }
             }

@@ -42,7 +42,7 @@ public record IngestConfig(
     }
 
     /// The directory of the WAL.
-    public Path logDirectory() {
+    public Path walDirectory() {
         return dataDir.resolve("wal");
     }
 

@@ -62,7 +62,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
             LongSupplier epochFloor,
             Runnable onPoison)
             throws IOException {
-        Wal wal = openLog(config, disk, clocks, random, telemetry, epochFloor);
+        Wal wal = openWal(config, disk, clocks, random, telemetry, epochFloor);
         try {
             return over(wal, config, disk, clocks, random, telemetry, onPoison);
         } catch (IOException | RuntimeException e) {
@@ -73,12 +73,12 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
 
     /// Stores a fingerprint key for a node that has none. Without this call the node draws one when it opens.
     public static void adoptKey(IngestConfig config, Disk disk, FingerprintKey key) throws IOException {
-        disk.createDirectories(config.logDirectory());
-        FingerprintKeyFile.adopt(disk, config.logDirectory(), key);
+        disk.createDirectories(config.walDirectory());
+        FingerprintKeyFile.adopt(disk, config.walDirectory(), key);
     }
 
     /// The first half of [#open], for callers that retry each half separately.
-    public static Wal openLog(
+    public static Wal openWal(
             IngestConfig config,
             Disk disk,
             Clocks clocks,
@@ -87,7 +87,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
             LongSupplier epochFloor)
             throws IOException {
         WalConfig logConfig = new WalConfig(
-                config.logDirectory(),
+                config.walDirectory(),
                 config.node(),
                 config.segmentBytes(),
                 config.maxBytes(),
@@ -111,7 +111,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
             throws IOException {
         Judge judge = new Judge(config, telemetry);
         try {
-            FingerprintKey key = FingerprintKeyFile.load(disk, config.logDirectory(), random, telemetry.alarms());
+            FingerprintKey key = FingerprintKeyFile.load(disk, config.walDirectory(), random, telemetry.alarms());
             judge.learn(wal);
             judge.report();
             return new IngestNode(config, wal, judge, key, clocks, telemetry, onPoison);
@@ -264,7 +264,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     }
 
     /// The WAL, for its followers and its clock. Only this node appends to it.
-    public Wal log() {
+    public Wal wal() {
         return wal;
     }
 

@@ -100,8 +100,8 @@ public final class BatchTables implements MetadataTables {
             upsert.setString(1, start.node().value());
             upsert.setLong(2, start.epoch());
             upsert.setLong(3, start.epoch());
-            upsert.setBoolean(4, start.freshLog());
-            upsert.setBoolean(5, start.freshLog());
+            upsert.setBoolean(4, start.freshWal());
+            upsert.setBoolean(5, start.freshWal());
             try (ResultSet rows = upsert.executeQuery()) {
                 if (!rows.next()) {
                     throw stale(start.node(), start.epoch());

@@ -6,9 +6,9 @@ import io.openwit.model.NodeId;
 ///
 /// @param epoch the number of this start; it begins at 1 and rises with every start of the node
 /// @param incarnation a random number drawn at this start
-/// @param freshLog whether the node has another WAL than at its last start, whose positions begin at 0 again
+/// @param freshWal whether the node has another WAL than at its last start, whose positions begin at 0 again
 /// @param logEnd where the WAL ended at this start, in bytes since it began
-public record NodeStart(NodeId node, long epoch, int incarnation, boolean freshLog, long logEnd) {
+public record NodeStart(NodeId node, long epoch, int incarnation, boolean freshWal, long logEnd) {
     NodeStart withFreshLog() {
         return new NodeStart(node, epoch, incarnation, true, logEnd);
     }

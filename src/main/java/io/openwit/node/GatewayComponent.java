@@ -63,7 +63,7 @@ final class GatewayComponent {
                 quotas,
                 () -> routes,
                 node.fingerprintKey(),
-                node.log().clock()::suspect,
+                node.wal().clock()::suspect,
                 rejects,
                 () -> {});
     }

@@ -74,7 +74,7 @@ final class HandoffComponent {
         this.wiring = wiring;
         this.node = node;
         this.target = target;
-        destinations = BatchDestinations.open(disk, directory, node.log(), target.endpoints());
+        destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
         letters = new RefusedBatches(
                 wiring.config(),
                 disk,
@@ -90,7 +90,7 @@ final class HandoffComponent {
                         + "; if it has gone for good, set another address for it: handoff.flight.endpoints: ["
                         + to.name() + "=grpc://host:port, …]");
             }
-            Follower follower = node.log().follower(to.follower(), true);
+            Follower follower = node.wal().follower(to.follower(), true);
             Handoff handoff = new Handoff(
                     config(to),
                     follower,

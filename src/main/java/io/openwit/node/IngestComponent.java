@@ -78,7 +78,7 @@ final class IngestComponent {
 
     /// Whether the directory already has a WAL.
     static boolean hasWal(Wiring wiring) throws IOException {
-        return Wal.isIn(new FileDisk(), config(wiring).logDirectory());
+        return Wal.isIn(new FileDisk(), config(wiring).walDirectory());
     }
 
     /// Opens the WAL, and starts its threads. Opens no door yet.
@@ -96,13 +96,13 @@ final class IngestComponent {
         if (!hasWal) {
             IngestNode.adoptKey(config, disk, metadata.sharedKey());
         }
-        String failed = "the WAL in " + config.logDirectory()
+        String failed = "the WAL in " + config.walDirectory()
                 + " failed: data that was not forced was not acknowledged; repair the disk and start again";
         Runnable onPoison = () -> wiring.fatal().accept(failed);
         IngestNode node;
         try {
-            Disk walDisk = new LostSectors(disk, config.logDirectory(), wiring.clocks());
-            Wal wal = WalOpening.retry(wiring.clocks(), () -> IngestNode.openLog(
+            Disk walDisk = new LostSectors(disk, config.walDirectory(), wiring.clocks());
+            Wal wal = WalOpening.retry(wiring.clocks(), () -> IngestNode.openWal(
                     config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
             try {
                 node = WalOpening.retry(wiring.clocks(), () -> IngestNode.over(
@@ -158,9 +158,9 @@ final class IngestComponent {
         this.metadata = metadata;
         this.target = target;
         this.node = node;
-        Wal wal = node.log();
+        Wal wal = node.wal();
         followers = new ArrayList<>();
-        handoff = new HandoffComponent(wiring, disk, node, config(wiring).logDirectory(), target);
+        handoff = new HandoffComponent(wiring, disk, node, config(wiring).walDirectory(), target);
         followers.addAll(handoff.followers());
         if (wiring.get(ConfigKeys.ARCHIVE_ENABLED)) {
             try {
@@ -220,7 +220,7 @@ final class IngestComponent {
     }
 
     private Follower follower(String name, boolean needsRows) throws IOException {
-        Follower follower = node.log().follower(name, needsRows);
+        Follower follower = node.wal().follower(name, needsRows);
         followers.add(follower);
         return follower;
     }
@@ -252,7 +252,7 @@ final class IngestComponent {
         return new Metastore(
                 metadata.batches(),
                 follower,
-                new NodeStart(name, node.epoch(), node.incarnation(), !hadWal, node.log().durable().bytes()),
+                new NodeStart(name, node.epoch(), node.incarnation(), !hadWal, node.wal().durable().bytes()),
                 watched,
                 handoff::followerOf,
                 handoff.letters()::failed,

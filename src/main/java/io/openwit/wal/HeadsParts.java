@@ -64,8 +64,8 @@ final class HeadsParts {
     private int endedAt = RUNS_AT;
 
     /// Begins a group. Parts that were added after the last [#end] are dropped.
-    void begin(long newLogAgeNanos) {
-        logAgeNanos = newLogAgeNanos;
+    void begin(long newWalAgeNanos) {
+        logAgeNanos = newWalAgeNanos;
         tenant = null;
         out.position(endedAt);
         full = endedAt > MAX_BYTES;

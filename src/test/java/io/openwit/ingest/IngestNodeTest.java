@@ -112,7 +112,7 @@ class IngestNodeTest {
     }
 
     private List<Frame> frames(String follower) throws IOException {
-        Follower all = node.log().follower(follower, true);
+        Follower all = node.wal().follower(follower, true);
         List<Frame> frames = new ArrayList<>();
         for (Frame frame = all.next(); frame != null; frame = all.next()) {
             frames.add(frame);
@@ -128,13 +128,13 @@ class IngestNodeTest {
         node.close();
         clocks.jump(365 * 86_400_000_000_000L);
         open();
-        assertThat(node.log().clock().suspect()).isTrue();
+        assertThat(node.wal().clock().suspect()).isTrue();
 
         Files.createFile(dir.resolve("wal/clock-is-right"));
         node.keeper().step();
         node.writeLoop().step();
 
-        assertThat(node.log().clock().suspect()).isFalse();
+        assertThat(node.wal().clock().suspect()).isFalse();
         assertThat(consume(TestBatches.of("now"))).isEqualTo(accepted(1, 0));
         assertThat(poisonings).hasValue(0);
     }
@@ -150,7 +150,7 @@ class IngestNodeTest {
         CompletableFuture<Void> writer = CompletableFuture.runAsync(node.writeLoop()::step, threads);
         await().until(() -> disk.forces() > before);
         assertThat(call.outcome()).isNull();
-        assertThat(node.log().follower("early", true).next()).isNull();
+        assertThat(node.wal().follower("early", true).next()).isNull();
 
         disk.releaseForces();
         writer.get(5, TimeUnit.SECONDS);
@@ -381,7 +381,7 @@ class IngestNodeTest {
     @Test
     void headsKeepDuplicatesKnownAfterTheirSegmentIsRecycled() throws IOException {
         open();
-        Follower handoff = node.log().follower("handoff", true);
+        Follower handoff = node.wal().follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             consume(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -417,7 +417,7 @@ class IngestNodeTest {
             }
             consume(TestBatches.parts(List.of(new Part(false, true, many))));
         }
-        node.log().follower("handoff", true);
+        node.wal().follower("handoff", true);
         while (node.keeper().step()) {
             // until nothing is left to do
         }
@@ -520,7 +520,7 @@ class IngestNodeTest {
         TenantId other = new TenantId("other");
         maxBytes = 16 * SEGMENT_BYTES;
         open();
-        Follower storage = node.log().follower("storage", true);
+        Follower storage = node.wal().follower("storage", true);
         consume(TestBatches.ofBytes(other, "first", 1_000));
         int taken = 0;
         while (consume(TestBatches.ofBytes(flood, "flood " + taken, 60_000)) instanceof Outcome.Accepted) {
@@ -547,7 +547,7 @@ class IngestNodeTest {
         TenantId small = new TenantId("small");
         maxBytes = 1_000 * SEGMENT_BYTES;
         open();
-        Follower storage = node.log().follower("storage", true);
+        Follower storage = node.wal().follower("storage", true);
         disk.usableBytes(SEGMENT_BYTES);
         for (int i = 0; i < 40; i++) {
             assertThat(consume(TestBatches.ofBytes(large, "large " + i, 60_000))).isEqualTo(accepted(1, 0));
@@ -639,11 +639,11 @@ class IngestNodeTest {
     void anIdleLogIsSealedOnce() throws IOException {
         open();
         consume(TestBatches.of("a"));
-        assertThat(node.log().sealed()).isFalse();
+        assertThat(node.wal().sealed()).isFalse();
         clocks.passSeconds(2);
 
         assertThat(node.writeLoop().step()).isTrue();
-        assertThat(node.log().sealed()).isTrue();
+        assertThat(node.wal().sealed()).isTrue();
         assertThat(node.writeLoop().step()).isFalse();
     }
 

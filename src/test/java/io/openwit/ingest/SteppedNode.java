@@ -67,8 +67,8 @@ public final class SteppedNode implements AutoCloseable {
         return node.keeper().step();
     }
 
-    public Wal log() {
-        return node.log();
+    public Wal wal() {
+        return node.wal();
     }
 
     public boolean poisoned() {

@@ -120,7 +120,7 @@ public final class SimulatedPostgres implements MetadataTables {
         // A handoff is removed only after its endpoint has acknowledged all of its batches.
         tables.positions.replaceAll(
                 (follower, position) -> handoffs.contains(follower) ? position : Math.max(position, start.logEnd()));
-        long logEpoch = start.freshLog() ? start.epoch() : known.logEpoch();
+        long logEpoch = start.freshWal() ? start.epoch() : known.logEpoch();
         long position = logEpoch == known.logEpoch() ? known.position() : 0;
         return commit(new Known(start.node(), start.epoch(), logEpoch, position, known.writes() + 1));
     }

@@ -63,7 +63,7 @@ class StartWithBacklogTest {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, 2, ROWS_PER_REQUEST);
         MeteredDisk before = new MeteredDisk();
         IngestNode node = openWithSmallSegments(before);
-        node.log().follower("standing", true);
+        node.wal().follower("standing", true);
         Loops loops = new Loops(new Telemetry(clocks, OpenTelemetry.noop()).alarms(), Duration.ofSeconds(1));
         loops.start("wal-writer", node.writeLoop());
         loops.start("wal-keeper", node.keeper());
@@ -80,7 +80,7 @@ class StartWithBacklogTest {
         long headsBytes = headsBytes();
 
         MeteredDisk disk = new MeteredDisk();
-        long lag = openWithSmallSegments(disk).log().follower("standing", true).lagBytes();
+        long lag = openWithSmallSegments(disk).wal().follower("standing", true).lagBytes();
         disk.letGo();
 
         assertThat(lag).isGreaterThan(SMALL_BACKLOG_BYTES * 9 / 10);

@@ -44,7 +44,7 @@ final class Audit {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         try (SteppedNode node = SteppedNode.open(
                 Setup.config(64), image, clocks, new Random(ledger.all().size()), telemetry, () -> {})) {
-            Follower follower = node.log().follower(followerName, true);
+            Follower follower = node.wal().follower(followerName, true);
             for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
                 seen.add(Delivered.of(frame, ledger, true, violations));
             }

@@ -77,7 +77,7 @@ final class Damaging {
         try (SteppedNode node = SteppedNode.open(
                 Setup.config(64), whole, clocks.copy(), random, new Telemetry(clocks, OpenTelemetry.noop()),
                 () -> {})) {
-            Follower follower = node.log().follower(FOLLOWER, true);
+            Follower follower = node.wal().follower(FOLLOWER, true);
             Frame first = follower.next();
             if (first != null) {
                 follower.advance(first.end());

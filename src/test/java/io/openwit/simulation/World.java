@@ -181,10 +181,10 @@ final class World {
                     Setup.config(maxSegments), seen, clocks, random, telemetry, () -> poisonings++);
             node = Optional.of(opened);
             for (Recorder recorder : recorders) {
-                recorder.open(opened.log());
+                recorder.open(opened.wal());
             }
             if (way.isPresent()) {
-                way.get().open(opened.log(), seen, clocks, telemetry);
+                way.get().open(opened.wal(), seen, clocks, telemetry);
             }
             return true;
         } catch (IOException e) {
@@ -375,7 +375,7 @@ final class World {
         if (open.isEmpty() || !groupsAreDurable(open.get())) {
             violated(Invariant.I4_SYNC_FIRST, who + " was acknowledged while " + open + " is not durable");
         }
-        ledger.acknowledge(sent, node.orElseThrow().log().durable().bytes());
+        ledger.acknowledge(sent, node.orElseThrow().wal().durable().bytes());
     }
 
     private Optional<Path> newestSegment() {
