@@ -94,7 +94,7 @@ public enum GrpcMethod {
         return portKey;
     }
 
-    /// Who may call the method.
+    /// The clients that may call the method.
     public String callers() {
         return callers;
     }
