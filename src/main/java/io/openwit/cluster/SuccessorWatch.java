@@ -57,6 +57,8 @@ public final class SuccessorWatch implements Stepper {
             resumedNanos = now;
         }
         steppedNanos = now;
+        // Read before the successor, because an answer of Postgres that arrives in between may name one.
+        boolean hasAsked = askedNanos.getAsLong() - resumedNanos >= 0;
         Optional<String> found = successor.get();
         if (found.isPresent()) {
             isReplaced = true;
@@ -64,7 +66,7 @@ public final class SuccessorWatch implements Stepper {
             onReplaced.accept(found.get());
             return false;
         }
-        if (isHeld && (askedNanos.getAsLong() - resumedNanos >= 0 || now - resumedNanos > MAX_HOLD_NANOS)) {
+        if (isHeld && (hasAsked || now - resumedNanos > MAX_HOLD_NANOS)) {
             isHeld = false;
         }
         if (!isHeld) {

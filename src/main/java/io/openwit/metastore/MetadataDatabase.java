@@ -37,6 +37,11 @@ public final class MetadataDatabase implements AutoCloseable {
     private static final int LOCK_SECONDS = 5;
     private static final int STATEMENT_SECONDS = ANSWER_SECONDS - 5;
 
+    /// Postgres ends a transaction whose client is silent for this long. A process that is paused or cut off in a
+    /// transaction would otherwise keep its locks, and its successor could never write. Below [#LOCK_SECONDS], so that
+    /// the successor gets the lock at its first attempt.
+    private static final int SILENT_SECONDS = LOCK_SECONDS - 1;
+
     private static final String SCHEMA_HISTORY = "openwit_schema_history";
     private static final String CONTROL_TABLES = controlTables();
 
@@ -220,7 +225,8 @@ public final class MetadataDatabase implements AutoCloseable {
     <T> T changeAndAsk(Query<T> change) throws IOException {
         return ask(connection -> {
             connection.setAutoCommit(false);
-            try {
+            try (Statement limit = connection.createStatement()) {
+                limit.execute("set local idle_in_transaction_session_timeout = '" + SILENT_SECONDS + "s'");
                 T answer = change.run(connection);
                 connection.commit();
                 return answer;

@@ -11,12 +11,15 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// If the node is started again elsewhere, only the latest start writes. This one stops and raises
 /// `postgres-refuses-node`.
 ///
-/// Owned by the thread that steps it, except for [#replacedBy] and [#askedNanos].
+/// Owned by the thread that steps it, except for [#replacedBy], [#askedNanos] and [#awaitFirstAttempt].
 public final class Metastore implements Stepper {
     /// How many batches one transaction writes at most.
     public static final int BATCHES_PER_TRANSACTION = 2_000;
@@ -81,6 +84,7 @@ public final class Metastore implements Stepper {
     /// Why Postgres refuses this start of the node; null if it does not.
     private volatile @Nullable String replaced;
 
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private volatile long askedNanos;
     private int failures;
     private long retryAtNanos;
@@ -149,6 +153,13 @@ public final class Metastore implements Stepper {
         return askedNanos;
     }
 
+    /// Waits until Postgres knows this start of the node, or the first attempt to tell it has failed.
+    ///
+    /// @return false if the attempt is still running after `limit`
+    public boolean awaitFirstAttempt(Duration limit) throws InterruptedException {
+        return firstAttempt.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
@@ -161,6 +172,7 @@ public final class Metastore implements Stepper {
         }
         try {
             Known before = known == null ? connect() : known;
+            firstAttempt.countDown();
             read();
             boolean worked = write(before, now);
             commitPosition(now);
@@ -177,6 +189,7 @@ public final class Metastore implements Stepper {
             failed(e.getMessage() == null ? e.toString() : e.getMessage());
             askedNanos = now;
         }
+        firstAttempt.countDown();
         return false;
     }
 

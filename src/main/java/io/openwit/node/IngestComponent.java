@@ -18,6 +18,7 @@ import io.openwit.disk.PacedScrub;
 import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
 import io.openwit.ingest.WalOpening;
+import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.Metastore;
 import io.openwit.metastore.NodeStart;
 import io.openwit.metastore.WatchedPosition;
@@ -58,6 +59,9 @@ final class IngestComponent {
 
     /// Room for the largest group of batches. The default reserve of the volume is this and two segments.
     private static final long LARGEST_GROUP_BYTES = 64L << 20;
+
+    /// How long a start waits until Postgres has its epoch.
+    private static final Duration TELL_POSTGRES = Duration.ofSeconds(MetadataDatabase.CONNECT_SECONDS);
 
     private static final int MIN_SEGMENTS = 4;
     private static final long LOOK_MILLIS = 5;
@@ -202,7 +206,7 @@ final class IngestComponent {
 
     /// Starts the followers that tell storage and Postgres the epoch of this start, which ends earlier starts of the
     /// node. Called when all doors are open, because a start that fails must not end a process that works.
-    void replacePredecessor() {
+    void replacePredecessor() throws InterruptedException {
         hasReplaced = true;
         Loops loops = wiring.loops();
         handoff.start();
@@ -217,6 +221,10 @@ final class IngestComponent {
                             wiring.telemetry()));
         }
         loops.start("metastore", metastore);
+        // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
+        if (wiring.get(ConfigKeys.POSTGRES).isPresent() && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
+            LOG.warning("the node starts although Postgres has not confirmed its epoch yet");
+        }
     }
 
     private Follower follower(String name, boolean needsRows) throws IOException {

@@ -73,6 +73,22 @@ class BatchTablesTest {
         database.close();
     }
 
+    @Test
+    void aProcessThatIsPausedInATransactionDoesNotKeepItsSuccessorOut() {
+        NodeStart successor = new NodeStart(NODE, 2, 7, true, 0);
+
+        assertThatThrownBy(() -> database.change(paused -> {
+            try (Statement write = paused.createStatement()) {
+                write.execute("update openwit_logs set epoch = epoch");
+            }
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .until(() -> tables.recordStart(successor, HANDOFFS, 0).epoch() == 2);
+        })).isInstanceOf(IOException.class);
+
+        assertThatThrownBy(() -> tables.write(known, 1, List.of(), List.of())).isInstanceOf(StaleNodeException.class);
+    }
+
     private void write(List<BatchRow> batches, PositionSample... samples) throws IOException {
         known = tables.write(known, known.position(), batches, List.of(samples));
     }
