@@ -3,6 +3,7 @@ package io.openwit.node;
 import io.openwit.admin.api.SqlAnswers;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.disk.FileDisk;
 import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
@@ -61,8 +62,8 @@ final class StorageComponent {
                 .withRetention(wiring.get(ConfigKeys.STORAGE_RETENTION_DAYS))
                 .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
         StorageNode storage = StorageNode.open(
-                config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(), wiring.virtualThreads(),
-                Thread.ofPlatform());
+                new FileDisk(), config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
+                wiring.virtualThreads(), Thread.ofPlatform());
         StorageComponent component = new StorageComponent(wiring, storage);
         wiring.loops().start("storage-lander", storage.lander());
         wiring.loops().start("storage-parquet", storage.converter());

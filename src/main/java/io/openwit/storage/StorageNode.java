@@ -1,7 +1,7 @@
 package io.openwit.storage;
 
 import io.grpc.ManagedChannel;
-import io.openwit.disk.FileDisk;
+import io.openwit.disk.Disk;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
 import io.openwit.storage.config.StorageConfig;
@@ -43,6 +43,7 @@ public final class StorageNode implements AutoCloseable {
 
     /// Opens the data directory, and repairs what an earlier run left unfinished.
     ///
+    /// @param disk has real files, because the SQL engine reads them by itself
     /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
     /// @param random for the nonces of landing files
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
@@ -50,6 +51,7 @@ public final class StorageNode implements AutoCloseable {
     /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
     /// @throws IOException the directory cannot be read or written, or has an unknown format
     public static StorageNode open(
+            Disk disk,
             StorageConfig config,
             Optional<Predicate<String>> tokens,
             Clocks clocks,
@@ -60,8 +62,7 @@ public final class StorageNode implements AutoCloseable {
             throws IOException {
         Deque<AutoCloseable> opened = new ArrayDeque<>();
         try {
-            // The SQL engine reads the files by itself, so they are on the real disk.
-            Store store = Store.open(new FileDisk(), config, clocks, telemetry);
+            Store store = Store.open(disk, config, clocks, telemetry);
             opened.push(store);
             LandedCopies copies = new LandedCopies(store);
             opened.push(copies);

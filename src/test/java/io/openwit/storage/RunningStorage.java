@@ -3,6 +3,8 @@ package io.openwit.storage;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.disk.Disk;
+import io.openwit.disk.FileDisk;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
@@ -72,7 +74,12 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     public RunningStorage(StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
-        node = StorageNode.open(config, tokens, clocks, new Random(7), telemetry, streams, Thread.ofPlatform());
+        this(new FileDisk(), config, tokens, clocks);
+    }
+
+    public RunningStorage(Disk disk, StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks)
+            throws IOException {
+        node = StorageNode.open(disk, config, tokens, clocks, new Random(7), telemetry, streams, Thread.ofPlatform());
         node.start();
         node.startInside(streams);
         run("storage-lander", node.lander());

@@ -3,7 +3,6 @@ package io.openwit.storage.maintenance;
 import static io.openwit.storage.StorageNodeTest.id;
 import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
@@ -22,7 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,6 +35,7 @@ class ManyTenantsTest {
     @TempDir
     Path dir;
 
+    private final WatchedDisk disk = new WatchedDisk();
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
     private final List<ByteBuffer> batches = IntStream.range(0, TENANTS)
             .mapToObj(tenant -> SealedLogs.of("t" + tenant, ROWS, "b"))
@@ -43,7 +43,7 @@ class ManyTenantsTest {
 
     private RunningStorage start() throws IOException {
         StorageConfig config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), TENANTS * ROWS);
-        return new RunningStorage(config, Optional.empty(), clocks);
+        return new RunningStorage(disk, config, Optional.empty(), clocks);
     }
 
     /// Sends a batch of each tenant. Together they fill a landing file.
@@ -60,19 +60,14 @@ class ManyTenantsTest {
     /// Steps until there is nothing left to do, and returns the most files of storage that were open meanwhile. The
     /// file `lock` is always one of them.
     private long mostOpenFiles(Stepper stepper) throws IOException {
-        CompletableFuture<Void> work = CompletableFuture.runAsync(() -> {
-            while (stepper.step()) {
-                clocks.advanceMillis(1);
-            }
-        });
-        long[] most = new long[1];
+        AtomicLong most = new AtomicLong();
         Path home = dir.toRealPath();
-        await().atMost(Duration.ofMinutes(5)).pollInterval(Duration.ofMillis(10)).until(() -> {
-            most[0] = Math.max(most[0], openFilesBelow(home));
-            return work.isDone();
-        });
-        work.join();
-        return most[0];
+        disk.watch(_ -> most.accumulateAndGet(openFilesBelow(home), Math::max));
+        while (stepper.step()) {
+            clocks.advanceMillis(1);
+        }
+        disk.watch(_ -> {});
+        return most.get();
     }
 
     private static long openFilesBelow(Path home) throws IOException {

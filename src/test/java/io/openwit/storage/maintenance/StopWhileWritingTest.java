@@ -14,13 +14,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A shutdown does not wait until a large Parquet file is complete.
 class StopWhileWritingTest {
-    private static final int BATCHES = 60;
-    private static final int ROWS = 10_000;
+    private static final int BATCHES = 6;
+    private static final int ROWS = 1_000;
 
     @TempDir
     Path dir;
@@ -28,15 +30,21 @@ class StopWhileWritingTest {
     @Test
     void theFileIsGivenUpAndMadeAfterTheNextStart() throws Exception {
         StorageConfig config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), BATCHES * ROWS);
-        try (RunningStorage storage = RunningStorage.start(config);
+        WatchedDisk disk = new WatchedDisk();
+        try (RunningStorage storage = new RunningStorage(disk, config, Optional.empty(), RunningStorage.CLOCKS);
                 RawPut put = storage.put().schema(Signal.LOGS)) {
             for (int i = 1; i <= BATCHES; i++) {
                 put.batch(metadata("acme", id(i), ROWS), SealedLogs.of("acme", ROWS, "b" + i));
             }
             assertThat(put.finish().isOk()).isTrue();
-            storage.convert();
-            await().pollInterval(Duration.ofMillis(1)).until(() -> !files("tmp").isEmpty());
-            storage.node.stop(Duration.ofSeconds(30));
+            AtomicBoolean hasStopped = new AtomicBoolean();
+            disk.watch(file -> {
+                if (file.startsWith(dir.resolve("tmp")) && !hasStopped.getAndSet(true)) {
+                    storage.node.stop(Duration.ofSeconds(30));
+                }
+            });
+
+            await().atMost(Duration.ofMinutes(2)).until(() -> !storage.node.converter().step() && hasStopped.get());
 
             assertThat(storage.telemetry.alarms().standing()).isEmpty();
         }
