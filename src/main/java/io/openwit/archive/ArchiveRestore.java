@@ -5,7 +5,7 @@ import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.BatchIds;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.model.MalformedBatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,7 +78,7 @@ public final class ArchiveRestore {
     /// @param refusals receives a line for each batch whose content the endpoint refuses
     /// @throws IOException the endpoint or the disk failed; call this again to resume
     public Counts run(
-            Redelivery endpoint, Disk disk, Path state, LongConsumer resumed, Consumer<String> refusals)
+            Resender endpoint, Disk disk, Path state, LongConsumer resumed, Consumer<String> refusals)
             throws IOException, InterruptedException {
         try (AnsweredBatches restored = AnsweredBatches.open(disk, state, endpoint.endpoint())) {
             if (restored.size() > 0) {
@@ -106,7 +106,7 @@ public final class ArchiveRestore {
         return new Counts(batches, answered, answeredBefore, refused, damaged, rows, bytes);
     }
 
-    private void restore(LocalDate date, Set<Key> portion, Redelivery endpoint, AnsweredBatches restored)
+    private void restore(LocalDate date, Set<Key> portion, Resender endpoint, AnsweredBatches restored)
             throws IOException, InterruptedException {
         Set<Path> done = new HashSet<>();
         chosen.clear();
@@ -123,7 +123,7 @@ public final class ArchiveRestore {
     }
 
     private boolean restore(
-            ArchiveReader.Day day, Set<Path> done, boolean last, Redelivery endpoint, AnsweredBatches restored)
+            ArchiveReader.Day day, Set<Path> done, boolean last, Resender endpoint, AnsweredBatches restored)
             throws IOException, InterruptedException {
         for (ArchivedFile file : day.files()) {
             if (file.batches().stream().noneMatch(selection::holds) || done.contains(file.path())) {
@@ -152,7 +152,7 @@ public final class ArchiveRestore {
     }
 
     private void restore(
-            ArchivedFile file, ArchivedStream stream, Archived batch, Redelivery endpoint, AnsweredBatches restored)
+            ArchivedFile file, ArchivedStream stream, Archived batch, Resender endpoint, AnsweredBatches restored)
             throws IOException, InterruptedException {
         if (restored.contains(batch.id())) {
             answeredBefore++;

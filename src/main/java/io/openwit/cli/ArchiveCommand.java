@@ -12,7 +12,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.process.CommandException;
@@ -288,10 +288,10 @@ final class ArchiveCommand extends CommandGroup {
             PrintWriter err = spec.commandLine().getErr();
             Damages damages = new Damages(err);
             ArchiveRestore.Counts counts;
-            try (Redelivery redelivery = new Redelivery(config, clocks)) {
+            try (Resender resender = new Resender(config, clocks)) {
                 ArchiveRestore restore = new ArchiveRestore(reader, selection, damages::print, this::showProgress);
                 counts = restore.run(
-                        redelivery,
+                        resender,
                         disk,
                         answers,
                         before -> out.println(

@@ -28,12 +28,12 @@ public final class Redrive {
     /// @throws IOException the endpoint failed or is silent, or a disk failed; letters without an answer stay
     public static Result of(HandoffConfig config, BatchLetters letters, List<BatchLetter> chosen, Clocks clocks)
             throws IOException, InterruptedException {
-        try (Redelivery delivery = new Redelivery(config, clocks)) {
+        try (Resender delivery = new Resender(config, clocks)) {
             return of(delivery, letters, chosen);
         }
     }
 
-    static Result of(Redelivery delivery, BatchLetters letters, List<BatchLetter> chosen)
+    static Result of(Resender delivery, BatchLetters letters, List<BatchLetter> chosen)
             throws IOException, InterruptedException {
         List<BatchId> stored = new ArrayList<>();
         List<String> refused = new ArrayList<>();

@@ -58,7 +58,7 @@ public final class TimedRedrive implements Stepper {
 
     private long restUntilNanos;
     private volatile boolean stopped;
-    private volatile @Nullable Redelivery current;
+    private volatile @Nullable Resender current;
 
     /// @param way says how the endpoint of a letter is reached
     /// @param sending one permit, held while letters are sent, also by an operator's redrive
@@ -80,7 +80,7 @@ public final class TimedRedrive implements Stepper {
     /// Ends the present sending, and lets no other begin. Thread-safe.
     public void stop() {
         stopped = true;
-        Redelivery delivery = current;
+        Resender delivery = current;
         if (delivery != null) {
             delivery.abort();
         }
@@ -116,7 +116,7 @@ public final class TimedRedrive implements Stepper {
     }
 
     private void send(BatchLetter letter) throws IOException, InterruptedException {
-        try (Redelivery delivery = new Redelivery(way.apply(letter), clocks)) {
+        try (Resender delivery = new Resender(way.apply(letter), clocks)) {
             current = delivery;
             if (stopped) {
                 return;

@@ -2,9 +2,9 @@ package io.openwit.handoff;
 
 import io.openwit.disk.Disk;
 import io.openwit.model.BatchHeader;
-import io.openwit.model.Origin;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Origin;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;
 import io.openwit.wal.WalVerifier.StoredBatch;
@@ -83,12 +83,12 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
     /// The connection to one endpoint.
     private static final class Way implements AutoCloseable {
         private final Destination to;
-        private final Redelivery delivery;
+        private final Resender delivery;
 
         /// Whether the endpoint has failed and gets nothing more.
         private boolean failed;
 
-        private Way(Destination to, Redelivery delivery) {
+        private Way(Destination to, Resender delivery) {
             this.to = to;
             this.delivery = delivery;
         }
@@ -118,7 +118,7 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
         owed = OwedBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
         try {
             for (Map.Entry<Destination, HandoffConfig> endpoint : endpoints.entrySet()) {
-                Way way = new Way(endpoint.getKey(), new Redelivery(endpoint.getValue(), clocks));
+                Way way = new Way(endpoint.getKey(), new Resender(endpoint.getValue(), clocks));
                 ways.add(way);
                 way.delivery.listen(
                         id -> {

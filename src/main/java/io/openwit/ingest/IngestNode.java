@@ -308,8 +308,8 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
         closing = true;
     }
 
-    /// Writes the batches that wait, seals the WAL and releases the directory. Call it after all threads that step this
-    /// node or follow its WAL have ended.
+    /// Writes the batches that wait, writes an end mark and releases the directory. Call it after all threads that step
+    /// this node or follow its WAL have ended.
     @Override
     public void close() throws IOException {
         closing = true;

@@ -25,8 +25,8 @@ import java.util.logging.Logger;
 final class WriteLoop implements Stepper {
     private static final Logger LOG = Logger.getLogger(WriteLoop.class.getName());
 
-    /// After this time without a group the WAL gets a seal.
-    private static final long IDLE_SEAL_NANOS = 1_000_000_000L;
+    /// After this time without a group the WAL gets an end mark.
+    private static final long IDLE_NANOS = 1_000_000_000L;
 
     private final Wal wal;
     private final Judge judge;
@@ -81,7 +81,7 @@ final class WriteLoop implements Stepper {
             queue.take(group);
             if (group.isEmpty()) {
                 judge.report();
-                return sealIfIdle();
+                return markEndIfIdle();
             }
             write();
             return true;
@@ -94,7 +94,7 @@ final class WriteLoop implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        wakeup.await(wal.sealed() ? maxNanos : Math.min(maxNanos, IDLE_SEAL_NANOS));
+        wakeup.await(wal.hasEndMark() ? maxNanos : Math.min(maxNanos, IDLE_NANOS));
     }
 
     private void write() throws IOException {
@@ -184,17 +184,17 @@ final class WriteLoop implements Stepper {
         group.clear();
     }
 
-    private boolean sealIfIdle() throws IOException {
+    private boolean markEndIfIdle() throws IOException {
         if (wal.clock().awaitsGroup()) {
             // The operator's confirmation of the clock takes effect with the next stamp. While the WAL is full, no
             // group brings one.
             wal.stamp();
         }
-        if (wal.sealed() || clocks.monotonicNanos() - lastWriteNanos < IDLE_SEAL_NANOS) {
+        if (wal.hasEndMark() || clocks.monotonicNanos() - lastWriteNanos < IDLE_NANOS) {
             return false;
         }
-        wal.seal(wal.stamp());
-        return wal.sealed();
+        wal.markEnd(wal.stamp());
+        return wal.hasEndMark();
     }
 
     private void poison(Throwable cause) {

@@ -132,7 +132,7 @@ public final class Follower {
         return passed(durable);
     }
 
-    /// Extends `upTo` to the cursor if only padding, seals and copies lie between them.
+    /// Extends `upTo` to the cursor if only padding, end marks and copies lie between them.
     private long passed(long upTo) {
         // Read the position first; see FrameCursor#given.
         long at = cursor.position();

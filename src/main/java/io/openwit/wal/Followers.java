@@ -249,7 +249,8 @@ public final class Followers implements Iterable<Follower> {
         try (PositionFile position = PositionFile.open(disk, path(name))) {
             Optional<PositionFile.Value> at = position.read();
             if (at.isPresent() && !isReleased(at.get())) {
-                // Move past padding, seals and copies. Once the segments are gone, they could not be told from batches.
+                // Move past padding, end marks and copies. Once the segments are gone, they could not be told from
+                // batches.
                 long from = at.get().position();
                 long end = segments.durable();
                 position.write(end > from && isEmpty(from, end) ? end : from, RELEASED);

@@ -190,9 +190,9 @@ final class FrameCursor implements Closeable {
         }
     }
 
-    /// Whether a recycled segment holds a batch behind the position, according to its heads file. Padding, seals and
-    /// copies may stand behind the last batch. A follower may have passed them without storing that position before the
-    /// segment was recycled.
+    /// Whether a recycled segment holds a batch behind the position, according to its heads file. Padding, end marks
+    /// and copies may stand behind the last batch. A follower may have passed them without storing that position before
+    /// the segment was recycled.
     private boolean holdsMore(Segment candidate) throws IOException {
         try (FrameCursor heads = new FrameCursor(segments, false, position, bornAt)) {
             Frame next = heads.next();

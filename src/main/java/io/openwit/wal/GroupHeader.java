@@ -25,7 +25,7 @@ record GroupHeader(
     //
     //      0               4   5   6       8
     //      ┌───────────────┬───┬───┬───────┐
-    //    0 │ magic "OWGR"  │ver│kin│ zero  │  version 1; kind: 1 data, 2 seal (no frames), 3 copy of an earlier group
+    //    0 │ magic "OWGR"  │ver│kin│ zero  │  version 1; kind: 1 data, 2 end mark (no frames), 3 copy of a group
     //    8 │ epoch                         │  of the segment
     //   16 │ sequence                      │  counts the groups of the epoch from 1, over its segments
     //   24 │ first                         │  position of this header
@@ -61,7 +61,7 @@ record GroupHeader(
 
     enum Kind {
         DATA(1),
-        SEAL(2),
+        END_MARK(2),
         COPY(3);
 
         private final int code;

@@ -125,10 +125,10 @@ final class HeadsDraft {
         }
     }
 
-    /// Ends a group that was written. A heads file has no seals, so only the crc of a seal is kept.
+    /// Ends a group that was written. A heads file has no end marks, so only the crc of an end mark is kept.
     void end(GroupHeader.Kind kind, long epoch, long sequence, int crc, WalClock.Stamp stamp) throws IOException {
         lastCrc = crc;
-        if (!givenUp() && kind != GroupHeader.Kind.SEAL) {
+        if (!givenUp() && kind != GroupHeader.Kind.END_MARK) {
             heads.end(kind, epoch, sequence, stamp);
         }
     }

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 /// Writes a segment without its rows. The dedup windows and the metastore still need this after the segment was
 /// recycled.
 ///
-/// Groups and frames have the same layout as in a segment, but there are no gaps between groups and no seals. The file
-/// is written under another name, forced, and then renamed, so a file with the name of a heads file is complete.
+/// Groups and frames have the same layout as in a segment, but there are no gaps between groups and no end marks. The
+/// file is written under another name, forced, and then renamed, so a file with the name of a heads file is complete.
 final class HeadsFile {
     private HeadsFile() {}
 

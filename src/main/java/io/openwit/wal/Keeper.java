@@ -214,7 +214,7 @@ final class Keeper implements Stepper {
     /// then take too much room, they are deleted although this follower still needs them.
     private boolean dropHeads() throws IOException {
         // Compare with the durable positions, not with what followers have passed since: the heads files prove that
-        // nothing but padding, seals and copies lies between the two.
+        // nothing but padding, end marks and copies lies between the two.
         long headsPassed = Long.MAX_VALUE;
         long rowsDone = Long.MAX_VALUE;
         for (Follower follower : followers) {

@@ -54,7 +54,8 @@ final class Recovery {
     /// @param end position behind the last whole group and behind all unreadable segments
     /// @param lastCrc header crc of that group
     /// @param lastStamp times of that group, or null in a new WAL
-    /// @param doubtful frames of the last group, which may stand only in the page cache; empty if that group is a seal
+    /// @param doubtful frames of the last group, which may stand only in the page cache; empty if that group is an end
+    ///     mark
     record Found(
             TreeMap<Long, Segment> segments,
             long lastNumber,
@@ -320,7 +321,7 @@ final class Recovery {
         }
     }
 
-    /// Forces the last group in its own segment, even if it is a seal.
+    /// Forces the last group in its own segment, even if it is an end mark.
     ///
     /// This does not prove that the group is durable, so its frames are copied as well: after a failed force, the next
     /// one may succeed without writing anything. But a process that was killed before its force leaves the group in the

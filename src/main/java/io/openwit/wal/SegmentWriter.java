@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class SegmentWriter {
     private static final Logger LOG = Logger.getLogger(SegmentWriter.class.getName());
 
-    /// Room that every segment keeps for the seal behind its last group.
-    private static final int SEAL_BYTES = GroupHeader.ALIGNMENT;
+    /// Room that every segment keeps for the end mark behind its last group.
+    private static final int END_MARK_BYTES = GroupHeader.ALIGNMENT;
 
     private final WalConfig config;
     private final Disk disk;
@@ -46,7 +46,7 @@ final class SegmentWriter {
     private long forced;
 
     private int previousCrc;
-    private boolean sealed;
+    private boolean hasEndMark;
     private boolean broken;
 
     /// Null before the first segment, and after a segment was abandoned because the disk was full.
@@ -91,7 +91,7 @@ final class SegmentWriter {
 
     /// The longest frame that any group can hold.
     static long maxFrameBytes(WalConfig config) {
-        long overhead = SegmentHeader.BLOCK_BYTES + GroupHeader.BYTES + GroupHeader.ALIGNMENT + SEAL_BYTES;
+        long overhead = SegmentHeader.BLOCK_BYTES + GroupHeader.BYTES + GroupHeader.ALIGNMENT + END_MARK_BYTES;
         return config.segmentBytes() - overhead;
     }
 
@@ -111,11 +111,11 @@ final class SegmentWriter {
             writeGroup(GroupHeader.Kind.COPY);
             force();
         }
-        sealed = doubtful.isEmpty();
+        hasEndMark = doubtful.isEmpty();
     }
 
     private static long segmentBytesFor(long groupBytes) {
-        return SegmentHeader.BLOCK_BYTES + GroupHeader.aligned(groupBytes) + SEAL_BYTES;
+        return SegmentHeader.BLOCK_BYTES + GroupHeader.aligned(groupBytes) + END_MARK_BYTES;
     }
 
     /// As [Wal#append].
@@ -131,7 +131,7 @@ final class SegmentWriter {
             }
             next.layOut(nextFirst, stamp, entries);
             writeGroup(GroupHeader.Kind.DATA);
-            sealed = false;
+            hasEndMark = false;
         } catch (WalFullException e) {
             throw e;
         } catch (IOException e) {
@@ -199,7 +199,7 @@ final class SegmentWriter {
         nextNumber++;
         nextFirst = first;
         forced = first;
-        room.setInOpenSegment(spare.bytes() - SegmentHeader.BLOCK_BYTES - SEAL_BYTES);
+        room.setInOpenSegment(spare.bytes() - SegmentHeader.BLOCK_BYTES - END_MARK_BYTES);
         segments.add(segment);
         if (before != null) {
             before.close();
@@ -271,26 +271,26 @@ final class SegmentWriter {
         segments.moveDurable(forced);
     }
 
-    /// As [Wal#sealed].
-    boolean sealed() {
-        return sealed;
+    /// As [Wal#hasEndMark].
+    boolean hasEndMark() {
+        return hasEndMark;
     }
 
-    /// As [Wal#seal].
-    void seal(WalClock.Stamp stamp) throws IOException {
+    /// As [Wal#markEnd].
+    void markEnd(WalClock.Stamp stamp) throws IOException {
         checkWhole();
-        if (sealed || file == null) {
+        if (hasEndMark || file == null) {
             return;
         }
         try {
             next.begin(nextFirst, stamp);
-            writeGroup(GroupHeader.Kind.SEAL);
+            writeGroup(GroupHeader.Kind.END_MARK);
         } catch (IOException | RuntimeException | Error e) {
             broken = true;
             throw e;
         }
         force();
-        sealed = true;
+        hasEndMark = true;
     }
 
     private void checkWhole() throws IOException {
@@ -303,10 +303,10 @@ final class SegmentWriter {
         return Objects.requireNonNull(open);
     }
 
-    /// Writes a seal if the WAL can still be written, and closes the file.
+    /// Writes an end mark if the WAL can still be written, and closes the file.
     void close(WalClock clock) throws IOException {
         if (!broken && file != null) {
-            seal(clock.next());
+            markEnd(clock.next());
         }
         DiskFile at = file;
         file = null;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// What was appended is durable when [#force] returns. Every start of the node opens a new segment with a new epoch,
 /// and copies the last group of the WAL into it, because that group may stand only in the page cache.
 ///
-/// Threads: [#stamp], [#append], [#force] and [#seal] belong to one platform thread, which must never be interrupted.
-/// Each [Follower] belongs to its own thread, and [#keeper] to another. All other methods are thread-safe.
+/// Threads: [#stamp], [#append], [#force] and [#markEnd] belong to one platform thread, which must never be
+/// interrupted. Each [Follower] belongs to its own thread, and [#keeper] to another. All other methods are thread-safe.
 public final class Wal implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Wal.class.getName());
     static final String LOCK = "LOCK";
@@ -253,17 +253,17 @@ public final class Wal implements AutoCloseable {
         followers.wake();
     }
 
-    /// Whether the last group is a seal or there is no group: then the next start has no group to copy.
-    public boolean sealed() {
-        return writer.sealed();
+    /// Whether the last group is an end mark or there is no group: then the next start has no group to copy.
+    public boolean hasEndMark() {
+        return writer.hasEndMark();
     }
 
     /// Writes and forces a group without frames. It proves that the group before it was forced.
     ///
     /// @param stamp as for [#append]
     /// @throws IOException as for [#append] and [#force]
-    public void seal(WalClock.Stamp stamp) throws IOException {
-        writer.seal(stamp);
+    public void markEnd(WalClock.Stamp stamp) throws IOException {
+        writer.markEnd(stamp);
         followers.wake();
     }
 
@@ -289,7 +289,7 @@ public final class Wal implements AutoCloseable {
         return keeper;
     }
 
-    /// Seals the WAL and releases the directory. Stop all threads that write, follow or keep the WAL first.
+    /// Writes an end mark and releases the directory. Stop all threads that write, follow or keep the WAL first.
     @Override
     public void close() throws IOException {
         try (lock) {

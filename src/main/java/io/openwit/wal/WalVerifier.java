@@ -33,7 +33,7 @@ public final class WalVerifier {
     /// @param heads whether it is a heads file
     /// @param first position of the file's first byte
     /// @param end position behind its last group
-    /// @param groups number of whole groups, seals included
+    /// @param groups number of whole groups, end marks included
     /// @param batches number of whole frames, copies included
     /// @param rows new rows of these batches
     /// @param duplicates rows that repeat earlier ones

@@ -9,7 +9,7 @@ import io.openwit.columnar.Schemas;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
@@ -66,20 +66,20 @@ class ArchiveCompactionTest {
     private final Set<String> told = new LinkedHashSet<>();
 
     private Path dir;
-    private FollowedLog log;
+    private FollowedWal wal;
     private Archive archive;
 
     @BeforeEach
     void open() throws Exception {
         dir = data.resolve("archive");
-        log = new FollowedLog(data, clocks);
+        wal = new FollowedWal(data, clocks);
         archive = archive(smallFiles());
     }
 
     @AfterEach
     void close() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
     }
 
     @Test
@@ -185,13 +185,13 @@ class ArchiveCompactionTest {
         archive.close();
         FaultDisk disk = new FaultDisk();
         disk.failWrites(name -> name.contains(".merged-"));
-        archive = new Archive(largeFiles(), log.follower("archive", true), disk, clocks, new Random(1), telemetry);
+        archive = new Archive(largeFiles(), wal.follower("archive", true), disk, clocks, new Random(1), telemetry);
         nextDay();
         sent.add("next day");
 
         assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-compaction-failing");
         assertThat(texts(dir)).containsExactlyElementsOf(sent);
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
 
         disk.failWrites(name -> false);
         clocks.advanceMillis(60_000);
@@ -227,7 +227,7 @@ class ArchiveCompactionTest {
         List<String> sent = fill(ACME, 4);
         sent.addAll(fill(BETA, 2));
         endDay();
-        log.append(TestBatches.logs(ACME, "today"));
+        wal.append(TestBatches.logs(ACME, "today"));
         sent.add("today");
         drain();
         archive.close();
@@ -238,7 +238,7 @@ class ArchiveCompactionTest {
         assertThat(damages).hasSize(2);
 
         archive = archive(smallFiles());
-        log.append(TestBatches.logs(ACME, "after"));
+        wal.append(TestBatches.logs(ACME, "after"));
         sent.add("after");
         drain();
 
@@ -255,10 +255,10 @@ class ArchiveCompactionTest {
     void aRebuiltCatalogueListsReplayedBatchesOnlyOnce() throws Exception {
         archive.close();
         archive = archive(largeFiles());
-        log.append(TestBatches.logs(ACME, "sure"));
+        wal.append(TestBatches.logs(ACME, "sure"));
         drain();
-        log.append(TestBatches.logs(ACME, "written and not forced"));
-        log.append(TestBatches.logs(BETA, "in a new file"));
+        wal.append(TestBatches.logs(ACME, "written and not forced"));
+        wal.append(TestBatches.logs(BETA, "in a new file"));
         archive.step();
         Files.delete(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME));
 
@@ -324,7 +324,7 @@ class ArchiveCompactionTest {
     }
 
     private Archive archive(ArchiveConfig config) throws IOException {
-        return new Archive(config, log.follower("archive", true), new FileDisk(), clocks, new Random(1), telemetry);
+        return new Archive(config, wal.follower("archive", true), new FileDisk(), clocks, new Random(1), telemetry);
     }
 
     /// Appends batches with one row each.
@@ -332,7 +332,7 @@ class ArchiveCompactionTest {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             texts.add(tenant + " row " + i);
-            log.append(TestBatches.logs(tenant, texts.getLast()));
+            wal.append(TestBatches.logs(tenant, texts.getLast()));
         }
         drain();
         return texts;
@@ -340,7 +340,7 @@ class ArchiveCompactionTest {
 
     private void nextDay() throws IOException {
         clocks.advanceMillis(3_600_000);
-        log.append(TestBatches.logs(ACME, "next day"));
+        wal.append(TestBatches.logs(ACME, "next day"));
         drain();
     }
 

@@ -11,10 +11,10 @@ import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.FakeStorage.Received;
 import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
@@ -59,14 +59,14 @@ class ArchiveFilesTest {
     private final List<String> refusals = new ArrayList<>();
     private long resumed;
     private long mostBatches = 1_000;
-    private FollowedLog log;
+    private FollowedWal wal;
     private Archive archive;
 
     @BeforeEach
     void open() throws Exception {
-        log = new FollowedLog(data, clocks);
+        wal = new FollowedWal(data, clocks);
         archive = new Archive(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30), log.follower("archive", true), new FileDisk(),
+                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower("archive", true), new FileDisk(),
                 clocks,
                 new Random(1), telemetry);
     }
@@ -74,17 +74,17 @@ class ArchiveFilesTest {
     @AfterEach
     void close() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
     }
 
     @Test
     void filesAreListedWithWhatTheyHold() throws Exception {
-        BatchId first = log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "b", "c"));
-        log.append(TestBatches.of(Signal.METRICS, BETA, "m"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "b", "c"));
+        wal.append(TestBatches.of(Signal.METRICS, BETA, "m"));
         drain();
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "after midnight"));
+        wal.append(TestBatches.logs(ACME, "after midnight"));
         drain();
 
         List<ArchivedFile> all = list(ArchiveSelection.ALL);
@@ -96,7 +96,7 @@ class ArchiveFilesTest {
         assertThat(logs.length()).isEqualTo(Files.size(logs.path()));
         assertThat(logs.ended()).isTrue();
         assertThat(logs.batches()).extracting(CatalogueEntry.Archived::id)
-                .containsExactlyElementsOf(log.ids().subList(0, 2));
+                .containsExactlyElementsOf(wal.ids().subList(0, 2));
         assertThat(logs.batches().getFirst().arrivalNanos()).isGreaterThanOrEqualTo(FIRST_DAY);
         assertThat(list(part("2026-11-25", ACME, Signal.LOGS))).extracting(ArchivedFile::rows).containsExactly(1L);
         assertThat(list(part("2026-11-24", BETA, Signal.METRICS))).hasSize(1);
@@ -107,7 +107,7 @@ class ArchiveFilesTest {
     @Test
     void moreBatchesThanMemoryHoldsAreReadInPortions() throws Exception {
         for (int i = 0; i < 9; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
         }
         drain();
         List<ArchivedFile> atOnce = verify();
@@ -127,7 +127,7 @@ class ArchiveFilesTest {
 
     @Test
     void aFileOfSomebodyElseIsNoStateOfARestore() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
         Files.writeString(state(), "notes without an end of line");
 
@@ -140,10 +140,10 @@ class ArchiveFilesTest {
 
     @Test
     void theVerifierIgnoresUnforcedWritesAndReportsNoDamage() throws Exception {
-        log.append(TestBatches.logs(ACME, "sure"));
+        wal.append(TestBatches.logs(ACME, "sure"));
         drain();
-        log.append(TestBatches.logs(ACME, "on its way"));
-        log.append(TestBatches.logs(BETA, "in a file of its own"));
+        wal.append(TestBatches.logs(ACME, "on its way"));
+        wal.append(TestBatches.logs(BETA, "in a file of its own"));
         archive.step();
 
         List<ArchivedFile> verified = verify();
@@ -155,11 +155,11 @@ class ArchiveFilesTest {
 
     @Test
     void anyFlippedByteIsFoundWithItsFileAndRows() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "c"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
         drain();
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "after midnight"));
+        wal.append(TestBatches.logs(ACME, "after midnight"));
         drain();
         Path stream = streams().getFirst();
         byte[] whole = Files.readAllBytes(stream);
@@ -183,8 +183,8 @@ class ArchiveFilesTest {
 
     @Test
     void aFileThatIsCutNamesTheRowsThatAreLost() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "c"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
         drain();
         Path stream = streams().getFirst();
         byte[] whole = Files.readAllBytes(stream);
@@ -202,10 +202,10 @@ class ArchiveFilesTest {
 
     @Test
     void aStreamThatNoCatalogueKnowsIsNamed() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "b"));
         drain();
         Path stranger = streams().getFirst().resolveSibling("stranger.arrows");
         Files.copy(streams().getFirst(), stranger);
@@ -218,9 +218,9 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void aRestoreSendsEveryBatchUnderItsOwnIdAndFencesNobody() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.of(Signal.METRICS, BETA, "m"));
-        log.append(TestBatches.logs(ACME, "b", "c"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.of(Signal.METRICS, BETA, "m"));
+        wal.append(TestBatches.logs(ACME, "b", "c"));
         drain();
 
         try (FakeStorage storage = new FakeStorage(0)) {
@@ -232,7 +232,7 @@ class ArchiveFilesTest {
             assertThat(storage.received().stream().flatMap(batch -> batch.texts().stream()))
                     .containsExactlyInAnyOrder("a", "b", "c", "m");
             assertThat(storage.timesReceived().keySet())
-                    .containsExactlyInAnyOrderElementsOf(log.ids().stream().map(BatchId::toString).toList());
+                    .containsExactlyInAnyOrderElementsOf(wal.ids().stream().map(BatchId::toString).toList());
             assertThat(storage.received()).allSatisfy(batch -> assertThat(batch.metadata())
                     .contains("\"rows\":", "\"tenant\":", "\"signal\":\"" + batch.path() + "\"")
                     .doesNotContain("sender_epoch")
@@ -244,9 +244,9 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void aRestoredBatchHasTheNameThatItsGatewayGaveIt() throws Exception {
-        log.append(TestBatches.named(1, ACME, "a", "b"));
-        log.append(TestBatches.named(2, ACME, "b", "c"));
-        log.append(TestBatches.logs(ACME, "of an earlier release"));
+        wal.append(TestBatches.named(1, ACME, "a", "b"));
+        wal.append(TestBatches.named(2, ACME, "b", "c"));
+        wal.append(TestBatches.logs(ACME, "of an earlier release"));
         drain();
         assertThat(verify()).hasSize(1);
         assertThat(damages).isEmpty();
@@ -271,11 +271,11 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void aRestoreIsOfTheChosenDayTenantSignalAndTimeOfArrival() throws Exception {
-        log.append(TestBatches.logs(ACME, "early"));
-        log.append(TestBatches.logs(BETA, "other tenant"));
-        log.append(TestBatches.of(Signal.TRACES, ACME, "other signal"));
+        wal.append(TestBatches.logs(ACME, "early"));
+        wal.append(TestBatches.logs(BETA, "other tenant"));
+        wal.append(TestBatches.of(Signal.TRACES, ACME, "other signal"));
         clocks.advanceMillis(10_000);
-        log.append(TestBatches.logs(ACME, "late"));
+        wal.append(TestBatches.logs(ACME, "late"));
         drain();
         ArchiveSelection part = part("2026-11-24", ACME, Signal.LOGS);
         ArchiveSelection late = new ArchiveSelection(
@@ -297,7 +297,7 @@ class ArchiveFilesTest {
     void aRestoreThatWasBrokenOffGoesOnWhereItWas() throws Exception {
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            log.append(TestBatches.logs(ACME, "row " + i));
+            wal.append(TestBatches.logs(ACME, "row " + i));
             sent.add("row " + i);
         }
         drain();
@@ -333,7 +333,7 @@ class ArchiveFilesTest {
     void aBatchThatIsRefusedIsNamedAndTheOthersGoOn() throws Exception {
         BatchId bad = null;
         for (int i = 0; i < 6; i++) {
-            BatchId id = log.append(TestBatches.logs(ACME, "row " + i));
+            BatchId id = wal.append(TestBatches.logs(ACME, "row " + i));
             bad = i == 3 ? id : bad;
         }
         drain();
@@ -360,7 +360,7 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void anEndpointThatIsSilentEndsTheRestoreByItsDeadline() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
 
         try (FakeStorage storage = new FakeStorage(0)) {
@@ -377,9 +377,9 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void anEndpointWithoutAnswersIsBelievedByTheEndOfTheStream() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
-        log.append(TestBatches.logs(ACME, "b"));
-        log.append(TestBatches.logs(ACME, "c"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
         drain();
 
         try (FakeStorage storage = new FakeStorage(0)) {
@@ -392,8 +392,8 @@ class ArchiveFilesTest {
     @Test
     @Timeout(60)
     void aDamagedBatchIsNotSentAndTheOthersAre() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
         drain();
         Path stream = streams().getFirst();
         byte[] bytes = Files.readAllBytes(stream);
@@ -452,7 +452,7 @@ class ArchiveFilesTest {
         HandoffConfig config = new HandoffConfig(
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, 1 << 20,
                 Duration.ofSeconds(3));
-        try (Redelivery endpoint = new Redelivery(config, new RealClocks())) {
+        try (Resender endpoint = new Resender(config, new RealClocks())) {
             return new ArchiveRestore(reader(), selection, damages::add, counts -> {})
                     .run(endpoint, new FileDisk(), state(), before -> resumed = before, refusals::add);
         }

@@ -59,7 +59,7 @@ class ArchiveGapTest {
     private final List<Long> appended = new ArrayList<>();
 
     private Path dir;
-    private Wal log;
+    private Wal wal;
     private Follower observer;
     private Follower follower;
     private Archive archive;
@@ -73,7 +73,7 @@ class ArchiveGapTest {
     @AfterEach
     void close() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
     }
 
     @Test
@@ -110,7 +110,7 @@ class ArchiveGapTest {
     @Test
     void aLogThatIsFullBeforeTheArchiveIsTooFarBehindGoesOnAsWell() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
         start(OnLag.GAP, 1L << 40);
         disk.failWrites(name -> name.endsWith(".arrows"));
 
@@ -145,7 +145,7 @@ class ArchiveGapTest {
     @Test
     void withBackpressureTheLogFillsUpAndNothingIsLeftOut() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
         start(OnLag.BACKPRESSURE);
         disk.failWrites(name -> name.endsWith(".arrows"));
 
@@ -247,7 +247,7 @@ class ArchiveGapTest {
     @Test
     void anArchiveThatBeginsFarBehindAndComesOnLeavesNothingOut() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
         start(OnLag.GAP, 64 << 10);
         for (int i = 0; i < 30; i++) {
             appendOne();
@@ -285,24 +285,24 @@ class ArchiveGapTest {
     /// Another follower processes batches in the meantime, so that the WAL recycles them.
     private void restartWithoutArchive(int batches) throws Exception {
         archive.close();
-        log.close();
-        log = log();
-        log.followers().release("archive");
-        observer = log.follower("observer", false);
-        Follower handoff = log.follower("handoff", true);
+        wal.close();
+        wal = wal();
+        wal.followers().release("archive");
+        observer = wal.follower("observer", false);
+        Follower handoff = wal.follower("handoff", true);
         for (int i = 0; i < batches; i++) {
             appendOne();
             handoff.advance(requireNonNull(handoff.next()).end());
             handoff.commit();
-            while (log.keeper().step()) {
+            while (wal.keeper().step()) {
                 // recycles
             }
         }
-        log.followers().release("handoff");
-        log.close();
+        wal.followers().release("handoff");
+        wal.close();
     }
 
-    private Wal log() throws IOException {
+    private Wal wal() throws IOException {
         WalConfig config = new WalConfig(
                 data.resolve("wal"), new NodeId("n1"), SEGMENT, MAX_LOG, 0, true, Duration.ofHours(1));
         return Wal.open(config, disk, clocks, random, telemetry, () -> 0);
@@ -313,10 +313,10 @@ class ArchiveGapTest {
     }
 
     private void start(OnLag onLag, long maxLag) throws IOException {
-        log = log();
-        observer = log.follower("observer", false);
-        Archive.leaveMissed(dir, log.followers(), disk, clocks);
-        follower = log.follower("archive", true);
+        wal = wal();
+        observer = wal.follower("observer", false);
+        Archive.leaveMissed(dir, wal.followers(), disk, clocks);
+        follower = wal.follower("archive", true);
         archive = new Archive(
                 ArchiveConfig.at(dir, 1 << 30).withLag(maxLag, onLag), follower, disk, clocks, random, telemetry);
     }
@@ -339,8 +339,8 @@ class ArchiveGapTest {
         byte[] text = new byte[24 << 10];
         random.nextBytes(text);
         Batch batch = TestBatches.logs(ACME, HexFormat.of().formatHex(text));
-        log.append(log.stamp(), List.of(new Wal.Entry(batch.header(), new long[0], 0, batch.rows())));
-        log.force();
+        wal.append(wal.stamp(), List.of(new Wal.Entry(batch.header(), new long[0], 0, batch.rows())));
+        wal.force();
         Frame frame = requireNonNull(observer.next());
         appended.add(frame.position().bytes());
         observer.advance(frame.end());
@@ -350,7 +350,7 @@ class ArchiveGapTest {
     private void step() {
         clocks.advanceMillis(200);
         archive.step();
-        for (int steps = 0; log.keeper().step(); steps++) {
+        for (int steps = 0; wal.keeper().step(); steps++) {
             assertThat(steps).as("steps of the keeper").isLessThan(100);
         }
     }

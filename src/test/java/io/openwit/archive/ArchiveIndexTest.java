@@ -6,7 +6,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.columnar.Schemas;
 import io.openwit.disk.FileDisk;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.metastore.ArchiveTables;
@@ -55,7 +55,7 @@ class ArchiveIndexTest {
             new TestClocks(Instant.parse("2026-11-24T12:00:00Z").getEpochSecond() * 1_000_000_000L);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private Path dir;
-    private FollowedLog log;
+    private FollowedWal wal;
     private Archive archive;
     private MetadataDatabase database;
     private ArchiveIndex index;
@@ -73,11 +73,11 @@ class ArchiveIndexTest {
     @BeforeEach
     void open() throws Exception {
         dir = data.resolve("archive");
-        log = new FollowedLog(data, clocks);
+        wal = new FollowedWal(data, clocks);
         archive = archive(config().withFiles(A_FILE_A_BATCH, 8, 8));
         change("drop schema public cascade; create schema public");
         database = new MetadataDatabase(postgres.connectionString(), 2);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, wal.epoch()), clocks,
                 telemetry);
     }
 
@@ -85,14 +85,14 @@ class ArchiveIndexTest {
     void close() throws Exception {
         database.close();
         archive.close();
-        log.close();
+        wal.close();
     }
 
     @Test
     void filesAreThereWithWhatTheyHold() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.of(Signal.METRICS, ACME, "m"));
-        log.append(TestBatches.logs(new TenantId("beta"), "c"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.of(Signal.METRICS, ACME, "m"));
+        wal.append(TestBatches.logs(new TenantId("beta"), "c"));
         bringUpToDate();
 
         assertThat(rows(
@@ -108,7 +108,7 @@ class ArchiveIndexTest {
         archive = archive(config());
         for (int day = 0; day < 3; day++) {
             for (int i = 0; i < 4; i++) {
-                log.append(TestBatches.logs(ACME, "day " + day + " row " + i, day + " again " + i));
+                wal.append(TestBatches.logs(ACME, "day " + day + " row " + i, day + " again " + i));
                 bringUpToDate();
                 assertAgrees();
             }
@@ -127,7 +127,7 @@ class ArchiveIndexTest {
         archive.close();
         archive = archive(config());
         clocks.advanceMillis(DAY_MILLIS);
-        log.append(TestBatches.logs(ACME, "next day"));
+        wal.append(TestBatches.logs(ACME, "next day"));
         bringUpToDate();
 
         assertThat(rows("select batches, rows, ended from openwit_archive_files order by day"))
@@ -140,7 +140,7 @@ class ArchiveIndexTest {
         archive.close();
         archive = archive(config().withRetention(2, 1 << 30));
         for (int day = 0; day < 4; day++) {
-            log.append(TestBatches.logs(ACME, "day " + day));
+            wal.append(TestBatches.logs(ACME, "day " + day));
             bringUpToDate();
             clocks.advanceMillis(DAY_MILLIS);
         }
@@ -167,7 +167,7 @@ class ArchiveIndexTest {
         change("revoke create on schema public from public; create role stranger login password 'secret'");
         database.close();
         database = new MetadataDatabase("postgresql://stranger:secret@127.0.0.1:" + postgres.port() + "/postgres", 2);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, wal.epoch()), clocks,
                 telemetry);
         fill(3);
         assertThat(telemetry.alarms().standing()).containsKey("archive-index-behind");
@@ -198,14 +198,14 @@ class ArchiveIndexTest {
     void theIndexKeepsItsRowsForADayWithADamagedCatalogue() throws Exception {
         fill(5);
         clocks.advanceMillis(DAY_MILLIS);
-        log.append(TestBatches.logs(ACME, "next day"));
+        wal.append(TestBatches.logs(ACME, "next day"));
         bringUpToDate();
         Path catalogue = dir.resolve("day=2026-11-24").resolve(CatalogueFormat.NAME);
         byte[] whole = Files.readAllBytes(catalogue);
         byte[] damaged = whole.clone();
         damaged[damaged.length / 2] ^= 1;
         Files.write(catalogue, damaged);
-        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, log.epoch()), clocks,
+        index = new ArchiveIndex(dir, new FileDisk(), new ArchiveTables(database, NODE, wal.epoch()), clocks,
                 telemetry);
         List<String> before = rows("select file, rows from openwit_archive_files order by file");
 
@@ -221,23 +221,23 @@ class ArchiveIndexTest {
 
     @Test
     void aGapIsThereToo() throws Exception {
-        log.append(TestBatches.logs(ACME, "before"));
+        wal.append(TestBatches.logs(ACME, "before"));
         bringUpToDate();
         archive.close();
         FaultDisk disk = new FaultDisk();
         archive = new Archive(
-                config().withLag(64 << 10, ArchiveConfig.OnLag.GAP), log.follower("archive", true), disk, clocks,
+                config().withLag(64 << 10, ArchiveConfig.OnLag.GAP), wal.follower("archive", true), disk, clocks,
                 new Random(1), telemetry);
         archive.step(); // The archive is not behind yet.
         disk.failWrites(name -> name.endsWith(".arrows"));
         for (int i = 0; i < 50; i++) {
-            log.append(TestBatches.logs(ACME, "a row that may be left out " + i));
+            wal.append(TestBatches.logs(ACME, "a row that may be left out " + i));
         }
         archive.step(); // This step fails.
         archive.step(); // This step skips the backlog.
         disk.failWrites(name -> false);
         clocks.advanceMillis(10_000);
-        log.append(TestBatches.logs(ACME, "behind"));
+        wal.append(TestBatches.logs(ACME, "behind"));
         bringUpToDate();
 
         List<ArchiveGap> gaps = new ArchiveReader(new FileDisk(), dir).gaps();
@@ -251,13 +251,13 @@ class ArchiveIndexTest {
     }
 
     private Archive archive(ArchiveConfig config) throws IOException {
-        return new Archive(config, log.follower("archive", true), new FileDisk(), clocks, new Random(1), telemetry);
+        return new Archive(config, wal.follower("archive", true), new FileDisk(), clocks, new Random(1), telemetry);
     }
 
     /// Appends batches with one row each.
     private void fill(int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            log.append(TestBatches.logs(ACME, "row " + log.ids().size()));
+            wal.append(TestBatches.logs(ACME, "row " + wal.ids().size()));
         }
         bringUpToDate();
     }

@@ -7,7 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.columnar.Schemas;
 import io.openwit.disk.FileDisk;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
@@ -46,15 +46,15 @@ class ArchiveScrubTest {
     private final Random random = new Random(seed);
     private final TestClocks clocks = new TestClocks(FIRST_DAY);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private FollowedLog log;
+    private FollowedWal wal;
     private Follower follower;
     private Archive archive;
     private ArchiveScrub scrub;
 
     @BeforeEach
     void open() throws Exception {
-        log = new FollowedLog(data, clocks);
-        follower = log.follower("archive", true);
+        wal = new FollowedWal(data, clocks);
+        follower = wal.follower("archive", true);
         start();
         scrub = new ArchiveScrub(data.resolve("archive"), new FileDisk(), random, telemetry.alarms());
     }
@@ -67,16 +67,16 @@ class ArchiveScrubTest {
     @AfterEach
     void close() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
     }
 
     /// A day that is over, and the current one.
     private void fillTwoDays() throws Exception {
         for (int day = 0; day < 2; day++) {
-            log.append(TestBatches.logs(ACME, "a" + day, "b" + day));
-            log.append(TestBatches.of(Signal.METRICS, ACME, "m" + day));
+            wal.append(TestBatches.logs(ACME, "a" + day, "b" + day));
+            wal.append(TestBatches.of(Signal.METRICS, ACME, "m" + day));
             drain();
-            log.append(TestBatches.logs(ACME, "c" + day));
+            wal.append(TestBatches.logs(ACME, "c" + day));
             drain();
             clocks.advanceMillis(120_000);
         }
@@ -125,7 +125,7 @@ class ArchiveScrubTest {
                 .withFiles(1 << 20, 1, 1);
         archive = new Archive(small, follower, new FileDisk(), clocks, random, telemetry);
         for (int i = 0; i < 120; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i % 3), "row " + i));
             clocks.advanceMillis(i % 20 == 19 ? 86_400_000 : 1_000);
             for (int steps = random.nextInt(8); steps > 0; steps--) {
                 archive.step();
@@ -141,9 +141,9 @@ class ArchiveScrubTest {
     void aFlippedBitOfTheStateCostsNoBatch() throws Exception {
         Path state = data.resolve("archive/state");
         for (int slot = 0; slot < 4; slot++) {
-            log.append(TestBatches.logs(ACME, "before " + slot));
+            wal.append(TestBatches.logs(ACME, "before " + slot));
             drain();
-            log.append(TestBatches.logs(ACME, "last " + slot));
+            wal.append(TestBatches.logs(ACME, "last " + slot));
             drain();
             archive.close();
             byte[] bytes = Files.readAllBytes(state);
@@ -157,7 +157,7 @@ class ArchiveScrubTest {
             List<ArchiveDamage> damages = new ArrayList<>();
             new ArchiveVerifier(new ArchiveReader(new FileDisk(), data), ArchiveSelection.ALL, damages::add)
                     .verify(file -> file.batches().forEach(batch -> archived.add(batch.id())));
-            assertThat(archived).as("seed " + seed).isEqualTo(log.ids());
+            assertThat(archived).as("seed " + seed).isEqualTo(wal.ids());
             assertThat(damages).isEmpty();
         }
     }
@@ -168,11 +168,11 @@ class ArchiveScrubTest {
         ".catalogue, delete", ".catalogue, truncate", ".catalogue, older copy", ".catalogue, equal copy"
     })
     void batchesAfterTheLossOfAnOpenFileAreArchived(String suffix, String fault) throws Exception {
-        log.append(TestBatches.logs(ACME, "first"));
+        wal.append(TestBatches.logs(ACME, "first"));
         drain();
         Path file = files(suffix).getFirst();
         Path older = Files.copy(file, data.resolve("older"));
-        log.append(TestBatches.logs(ACME, "second"));
+        wal.append(TestBatches.logs(ACME, "second"));
         drain();
         switch (fault) {
             case "delete" -> Files.delete(file);
@@ -181,10 +181,10 @@ class ArchiveScrubTest {
             default -> Files.move(Files.copy(file, data.resolve("equal")), file, REPLACE_EXISTING);
         }
 
-        log.append(TestBatches.logs(ACME, "third"));
+        wal.append(TestBatches.logs(ACME, "third"));
         drainAfterFailure();
 
-        assertThat(intactBatches()).contains(log.ids().getLast());
+        assertThat(intactBatches()).contains(wal.ids().getLast());
         if (fault.equals("equal copy")) {
             assertThat(telemetry.alarms().standing()).isEmpty();
         } else {
@@ -203,7 +203,7 @@ class ArchiveScrubTest {
             Files.write(catalogue, Arrays.copyOf(intact, left));
 
             assertThat(round()).as("%d bytes left", left).contains(catalogue.toString(), "restart the node");
-            assertThat(intactBatches()).as("%d bytes left", left).hasSameElementsAs(log.ids());
+            assertThat(intactBatches()).as("%d bytes left", left).hasSameElementsAs(wal.ids());
         }
     }
 
@@ -216,7 +216,7 @@ class ArchiveScrubTest {
                 ArchiveConfig.at(data.resolve("archive"), 1 << 30).withFiles(1 << 20, 1, 1);
         archive = new Archive(oneStreamAtATime, follower, new FileDisk(), clocks, random, telemetry);
         fillTwoDays();
-        log.append(TestBatches.logs(ACME, "last"));
+        wal.append(TestBatches.logs(ACME, "last"));
         drain();
         archive.close();
         List<Path> logs = files(".arrows").stream().filter(path -> path.toString().contains("=logs")).toList();
@@ -243,7 +243,7 @@ class ArchiveScrubTest {
         Files.write(stream, intact);
         Files.delete(catalogue);
         restart();
-        assertThat(intactBatches()).hasSameElementsAs(log.ids());
+        assertThat(intactBatches()).hasSameElementsAs(wal.ids());
         assertThat(files(".damaged")).isEmpty();
     }
 

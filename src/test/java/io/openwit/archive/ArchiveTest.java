@@ -11,7 +11,7 @@ import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.Volume;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
@@ -47,28 +47,28 @@ class ArchiveTest {
             new TestClocks(Instant.parse("2026-11-24T23:59:00Z").getEpochSecond() * 1_000_000_000L);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private Path dir;
-    private FollowedLog log;
+    private FollowedWal wal;
     private Archive archive;
 
     @BeforeEach
     void open() throws Exception {
         dir = data.resolve("archive");
-        log = new FollowedLog(data, clocks);
+        wal = new FollowedWal(data, clocks);
         archive = archive(config(), new FileDisk());
     }
 
     @AfterEach
     void close() throws Exception {
         archive.close();
-        log.close();
+        wal.close();
     }
 
     @Test
     void everyBatchStandsInTheStreamOfItsDayTenantAndSignal() throws Exception {
-        BatchId first = log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.of(Signal.METRICS, ACME, "m"));
-        BatchId third = log.append(TestBatches.logs(BETA, "c"));
-        log.append(TestBatches.logs(ACME, "d"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.of(Signal.METRICS, ACME, "m"));
+        BatchId third = wal.append(TestBatches.logs(BETA, "c"));
+        wal.append(TestBatches.logs(ACME, "d"));
 
         drain();
 
@@ -76,32 +76,32 @@ class ArchiveTest {
         assertThat(streams())
                 .containsExactly(
                         day.resolve("tenant=acme/signal=logs/" + first + ".arrows"),
-                        day.resolve("tenant=acme/signal=metrics/" + log.ids().get(1) + ".arrows"),
+                        day.resolve("tenant=acme/signal=metrics/" + wal.ids().get(1) + ".arrows"),
                         day.resolve("tenant=beta/signal=logs/" + third + ".arrows"));
         assertThat(read(streams().get(0))).containsExactly("a", "b", "d");
         assertThat(read(streams().get(1))).containsExactly("m");
         assertThat(read(streams().get(2))).containsExactly("c");
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
     }
 
     @Test
     void duplicatesAreLeftOut() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "x", "a", "y"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "x", "a", "y"));
 
         drain();
 
         assertThat(read(streams().getFirst())).containsExactly("a", "b", "x", "y");
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
     }
 
     @Test
     void aDayEndsWithEndMarksAndTheNextBegins() throws Exception {
-        log.append(TestBatches.logs(ACME, "before midnight"));
+        wal.append(TestBatches.logs(ACME, "before midnight"));
         drain();
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "after midnight"));
+        wal.append(TestBatches.logs(ACME, "after midnight"));
         drain();
 
         assertThat(streams()).hasSize(2);
@@ -116,8 +116,8 @@ class ArchiveTest {
         archive.close();
         long justAboveTheSchema = Schemas.schemaMessage(Signal.LOGS).length + 1;
         archive = archive(config().withFiles(justAboveTheSchema, 8, 8), new FileDisk());
-        log.append(TestBatches.logs(ACME, "a"));
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
 
         drain();
 
@@ -132,7 +132,7 @@ class ArchiveTest {
         archive = archive(config().withFiles(1 << 20, 2, 4), new FileDisk());
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i % 6), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i % 6), "row " + i));
             sent.add("row " + i);
         }
 
@@ -147,13 +147,13 @@ class ArchiveTest {
         FailingDisk disk = new FailingDisk();
         archive = archive(config().withFiles(1 << 20, 2, 64), disk);
         for (int i = 0; i < 60; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i % 6), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i % 6), "row " + i));
         }
 
         drain();
 
         assertThat(disk.forcedStreams).hasSize(6).doesNotHaveDuplicates();
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
     }
 
     @Test
@@ -162,13 +162,13 @@ class ArchiveTest {
         FailingDisk disk = new FailingDisk();
         archive = archive(config(), disk);
         for (int i = 0; i < 65; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i), "row " + i));
         }
         drain();
         assertThat(disk.forcedVolumes).isEqualTo(1);
         assertThat(disk.forcedStreams).isEmpty();
 
-        log.append(TestBatches.logs(ACME, "one more"));
+        wal.append(TestBatches.logs(ACME, "one more"));
         drain();
         assertThat(disk.forcedVolumes).isEqualTo(1);
         assertThat(disk.forcedStreams).hasSize(1);
@@ -182,7 +182,7 @@ class ArchiveTest {
         archive = archive(config(), disk);
         disk.failVolume = true;
         for (int i = 0; i < 65; i++) {
-            log.append(TestBatches.logs(new TenantId("t" + i), "row " + i));
+            wal.append(TestBatches.logs(new TenantId("t" + i), "row " + i));
         }
         drain();
 
@@ -192,11 +192,11 @@ class ArchiveTest {
 
     @Test
     void unforcedWritesAreTruncatedAndReplayedAfterACrash() throws Exception {
-        log.append(TestBatches.logs(ACME, "sure"));
+        wal.append(TestBatches.logs(ACME, "sure"));
         drain();
         Path stream = streams().getFirst();
-        log.append(TestBatches.logs(ACME, "written and not forced"));
-        log.append(TestBatches.logs(BETA, "in a new file"));
+        wal.append(TestBatches.logs(ACME, "written and not forced"));
+        wal.append(TestBatches.logs(BETA, "in a new file"));
         archive.step(); // writes; the next force is due in a second
         Files.write(stream, "torn".getBytes(UTF_8), APPEND);
         Files.write(dir.resolve("day=2026-11-24/batches.catalogue"), "torn".getBytes(UTF_8), APPEND);
@@ -215,11 +215,11 @@ class ArchiveTest {
 
     @Test
     void aLostPositionOfTheFollowerWritesNothingTwice() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
         archive.close();
-        log.forgetPosition("archive");
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.forgetPosition("archive");
+        wal.append(TestBatches.logs(ACME, "b"));
 
         archive = archive(config(), new FileDisk());
         drain();
@@ -232,10 +232,10 @@ class ArchiveTest {
         archive.close();
         FailingDisk disk = new FailingDisk();
         archive = archive(config(), disk);
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
         disk.failNextForce = true;
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "b"));
         long before = archive.archivedBytes();
 
         archive.step();
@@ -253,14 +253,14 @@ class ArchiveTest {
 
     @Test
     void aDamagedCatalogueIsSetAsideAndNoFileIsTouched() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         drain();
         archive.close();
         Path catalogue = dir.resolve("day=2026-11-24/batches.catalogue");
         byte[] bytes = Files.readAllBytes(catalogue);
         bytes[20] ^= 1;
         Files.write(catalogue, bytes);
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "b"));
 
         archive = archive(config(), new FileDisk());
         drain();
@@ -275,7 +275,7 @@ class ArchiveTest {
         archive.close();
         archive = archive(config().withRetention(2, 1 << 30), new FileDisk());
         for (int day = 0; day < 4; day++) {
-            log.append(TestBatches.logs(ACME, "day " + day));
+            wal.append(TestBatches.logs(ACME, "day " + day));
             drain();
             clocks.advanceMillis(86_400_000);
         }
@@ -283,7 +283,7 @@ class ArchiveTest {
 
         archive.close();
         archive = archive(config().withRetention(7, 1), new FileDisk());
-        log.append(TestBatches.logs(ACME, "day 4"));
+        wal.append(TestBatches.logs(ACME, "day 4"));
         drain();
         assertThat(allTexts()).containsExactly("day 4");
     }
@@ -293,11 +293,11 @@ class ArchiveTest {
     void batchesOverTheSizeLimitAreSkippedUntilTheNextDay() throws Exception {
         archive.close();
         archive = archive(config().withRetention(7, 1).withLag(64 << 10, ArchiveConfig.OnLag.GAP), new FileDisk());
-        log.append(TestBatches.logs(ACME, "first"));
+        wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing().get("archive-full")).contains("archive.retention.max_bytes is 1");
         for (int i = 0; i < 50; i++) {
-            log.append(TestBatches.logs(ACME, "too much " + i));
+            wal.append(TestBatches.logs(ACME, "too much " + i));
         }
         drain();
         assertThat(allTexts()).containsExactly("first");
@@ -305,7 +305,7 @@ class ArchiveTest {
         assertThat(gaps).isNotEmpty();
 
         clocks.advanceMillis(86_400_000);
-        log.append(TestBatches.logs(ACME, "next day"));
+        wal.append(TestBatches.logs(ACME, "next day"));
         drain();
 
         assertThat(allTexts()).contains("next day").doesNotContain("too much 0");
@@ -317,16 +317,16 @@ class ArchiveTest {
     void aDayThatIsOverNeverHoldsUpTheNextHoweverFullItIs() throws Exception {
         archive.close();
         archive = archive(config().withRetention(7, 1), new FileDisk());
-        log.append(TestBatches.logs(ACME, "first"));
+        wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing()).containsKey("archive-full");
         for (int i = 0; i < 200; i++) {
-            log.append(TestBatches.logs(ACME, "too much " + i));
+            wal.append(TestBatches.logs(ACME, "too much " + i));
         }
         drain();
         assertThat(allTexts()).containsExactly("first");
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "next day"));
+        wal.append(TestBatches.logs(ACME, "next day"));
         archive.close();
         archive = archive(config().withRetention(7, 1), new FileDisk());
 
@@ -336,7 +336,7 @@ class ArchiveTest {
         }
 
         assertThat(allTexts()).containsExactly("next day");
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
         assertThat(telemetry.alarms().standing()).doesNotContainKey("archive-damaged");
     }
 
@@ -344,7 +344,7 @@ class ArchiveTest {
     void oldDaysAreDroppedAlsoWhereNothingComes() throws Exception {
         archive.close();
         archive = archive(config().withRetention(2, 1 << 30), new FileDisk());
-        log.append(TestBatches.logs(ACME, "old"));
+        wal.append(TestBatches.logs(ACME, "old"));
         drain();
         clocks.advanceMillis(86_400_000);
         archive.step();
@@ -354,7 +354,7 @@ class ArchiveTest {
         archive.step();
 
         assertThat(dir.resolve("day=2026-11-24")).doesNotExist();
-        log.append(TestBatches.logs(ACME, "new"));
+        wal.append(TestBatches.logs(ACME, "new"));
         drain();
         assertThat(allTexts()).containsExactly("new");
         assertThat(telemetry.alarms().standing()).isEmpty();
@@ -364,7 +364,7 @@ class ArchiveTest {
     void retentionDeletesForeignFilesWithTheirDayButFollowsNoLink() throws Exception {
         archive.close();
         archive = archive(config().withRetention(1, 1 << 30), new FileDisk());
-        log.append(TestBatches.logs(ACME, "old"));
+        wal.append(TestBatches.logs(ACME, "old"));
         drain();
         Path day = dir.resolve("day=2026-11-24");
         Files.writeString(day.resolve("tenant=acme/notes.txt"), "of an operator");
@@ -386,17 +386,17 @@ class ArchiveTest {
         archive.close();
         FailingDisk disk = new FailingDisk();
         archive = archive(config().withRetention(1, 1 << 30), disk);
-        log.append(TestBatches.logs(ACME, "old"));
+        wal.append(TestBatches.logs(ACME, "old"));
         drain();
         disk.failDeletes = true;
         clocks.advanceMillis(120_000);
-        log.append(TestBatches.logs(ACME, "new"));
+        wal.append(TestBatches.logs(ACME, "new"));
         drain();
         assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-retention-failing");
         assertThat(new ArchiveReader(new FileDisk(), dir).days()).as("by half it is nowhere").hasSize(1);
-        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+        assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
 
-        log.append(TestBatches.logs(ACME, "goes on"));
+        wal.append(TestBatches.logs(ACME, "goes on"));
         clocks.advanceMillis(600_000);
         drain();
         assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-retention-failing");
@@ -410,15 +410,15 @@ class ArchiveTest {
 
     @Test
     void aFileThatIsMissingAtAStartIsNamedAndTheArchiveGoesOn() throws Exception {
-        log.append(TestBatches.logs(ACME, "lost"));
-        log.append(TestBatches.logs(BETA, "kept"));
+        wal.append(TestBatches.logs(ACME, "lost"));
+        wal.append(TestBatches.logs(BETA, "kept"));
         drain();
         archive.close();
         Path lost = streams().getFirst();
         Files.delete(lost);
 
         archive = archive(config(), new FileDisk());
-        log.append(TestBatches.logs(ACME, "new"));
+        wal.append(TestBatches.logs(ACME, "new"));
         drain();
 
         assertThat(telemetry.alarms().standing().get("archive-damaged")).contains(lost + " is missing");
@@ -428,18 +428,18 @@ class ArchiveTest {
 
     @Test
     void aStartInAnotherYearDropsNothingUntilTheClockHasAgreedForTenMinutes() throws Exception {
-        log.append(TestBatches.logs(ACME, "kept"));
+        wal.append(TestBatches.logs(ACME, "kept"));
         drain();
         archive.close();
-        log.close();
+        wal.close();
         clocks.advanceMillis(365 * 86_400_000L);
         archive = archive(config().withRetention(7, 1 << 30), new FileDisk());
-        log.append(TestBatches.logs(ACME, "a year later"));
+        wal.append(TestBatches.logs(ACME, "a year later"));
         drain();
         assertThat(allTexts()).containsExactly("kept", "a year later");
 
         clocks.advanceMillis(601_000);
-        log.append(TestBatches.logs(ACME, "and believed"));
+        wal.append(TestBatches.logs(ACME, "and believed"));
         drain();
         assertThat(allTexts()).containsExactly("a year later", "and believed");
     }
@@ -449,7 +449,7 @@ class ArchiveTest {
     }
 
     private Archive archive(ArchiveConfig config, Disk disk) throws IOException {
-        Follower follower = log.follower("archive", true);
+        Follower follower = wal.follower("archive", true);
         return new Archive(config, follower, disk, clocks, new Random(1), telemetry);
     }
 

@@ -63,7 +63,7 @@ class WalDumpTest {
     private final Random random = new Random(7);
     private final List<Wal> opened = new ArrayList<>();
     private final List<Damage> damages = new ArrayList<>();
-    private Wal log;
+    private Wal wal;
 
     @AfterEach
     void letGo() throws IOException {
@@ -76,15 +76,15 @@ class WalDumpTest {
         WalConfig config = new WalConfig(
                 data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true,
                 Duration.ofSeconds(300));
-        log = Wal.open(
+        wal = Wal.open(
                 config, new FileDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
-        opened.add(log);
+        opened.add(wal);
     }
 
     private void append(Wal.Entry... entries) throws IOException {
         clocks.pass(1_000_000);
-        log.append(log.stamp(), List.of(entries));
-        log.force();
+        wal.append(wal.stamp(), List.of(entries));
+        wal.force();
     }
 
     private static Wal.Entry entry(Batch batch) {
@@ -200,7 +200,7 @@ class WalDumpTest {
         JsonNode line = lines.getFirst();
         assertThat(line.fieldNames()).toIterable().containsExactly(
                 "batch_id", "position", "tenant", "signal", "arrival", "row", "duplicate", "otlp");
-        assertThat(line.get("batch_id").asText()).isEqualTo(String.format("n1-%08x-1-1", log.incarnation()));
+        assertThat(line.get("batch_id").asText()).isEqualTo(String.format("n1-%08x-1-1", wal.incarnation()));
         assertThat(line.get("position").asLong()).isEqualTo(BLOCK + GROUP_HEADER);
         assertThat(line.get("tenant").asText()).isEqualTo("acme");
         assertThat(line.get("signal").asText()).isEqualTo("logs");

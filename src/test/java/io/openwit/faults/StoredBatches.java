@@ -2,7 +2,7 @@ package io.openwit.faults;
 
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
@@ -26,7 +26,7 @@ final class StoredBatches {
     static List<BatchId> send(int port, int first, int count, int tenants) throws Exception {
         List<BatchId> answered = new ArrayList<>();
         HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", port));
-        try (Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
+        try (Resender sender = new Resender(config, RunningStorage.CLOCKS)) {
             sender.listen(answered::add, _ -> {});
             for (int i = first; i < first + count; i++) {
                 TenantId tenant = new TenantId("t" + i % tenants);

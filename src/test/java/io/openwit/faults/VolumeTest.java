@@ -14,7 +14,7 @@ import io.openwit.archive.ArchivedFile;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.Volume;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.TenantId;
@@ -47,19 +47,19 @@ class VolumeTest {
         TestClocks clocks = new TestClocks(Instant.parse("2026-11-24T12:00:00Z").getEpochSecond() * 1_000_000_000L);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         try (Mount mount = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES);
-                FollowedLog log = new FollowedLog(directory, clocks)) {
+                FollowedWal wal = new FollowedWal(directory, clocks)) {
             ArchiveConfig config = ArchiveConfig.at(mount.path().resolve("archive"), DISK_BYTES);
             try (Archive archive =
-                    new Archive(config, log.follower("archive", true), disk, clocks, new Random(1), telemetry)) {
+                    new Archive(config, wal.follower("archive", true), disk, clocks, new Random(1), telemetry)) {
                 for (int tenant = 0; tenant < tenants; tenant++) {
-                    log.append(TestBatches.logs(new TenantId("t" + tenant), "row of " + tenant));
+                    wal.append(TestBatches.logs(new TenantId("t" + tenant), "row of " + tenant));
                 }
                 while (archive.step()) {
                     // Waits until everything is written.
                 }
                 clocks.advanceMillis(1_000);
                 archive.step();
-                assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(log.endBytes());
+                assertThat(archive.archivedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
                 mount.cutPower();
             }
             mount.unmount();

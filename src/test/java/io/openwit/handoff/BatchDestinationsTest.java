@@ -33,16 +33,16 @@ class BatchDestinationsTest {
     @TempDir
     Path data;
 
-    private FollowedLog log;
+    private FollowedWal wal;
 
     @BeforeEach
     void open() throws IOException {
-        log = new FollowedLog(data, new TestClocks(ARRIVAL));
+        wal = new FollowedWal(data, new TestClocks(ARRIVAL));
     }
 
     @AfterEach
     void close() throws IOException {
-        log.close();
+        wal.close();
     }
 
     @Test
@@ -61,13 +61,13 @@ class BatchDestinationsTest {
 
     @Test
     void everyTenantHasOneEndpointAndANewOneTakesOnlyItsOwnShare() throws IOException {
-        BatchDestinations two = log.destinations(A, B);
+        BatchDestinations two = wal.destinations(A, B);
         Map<TenantId, Destination> before = new HashMap<>();
         TENANTS.forEach(tenant -> before.put(tenant, two.of(tenant)));
         assertThat(new HashSet<>(before.values())).containsExactlyInAnyOrder(A, B);
 
         appendOneOfEach();
-        BatchDestinations three = log.destinations(C, B, A);
+        BatchDestinations three = wal.destinations(C, B, A);
 
         assertThat(TENANTS).allSatisfy(tenant -> assertThat(three.of(tenant)).isIn(before.get(tenant), C));
         assertThat(TENANTS.stream().map(three::of)).contains(C);
@@ -75,13 +75,13 @@ class BatchDestinationsTest {
 
     @Test
     void aChangedListCountsFromThePositionAtWhichItCame() throws IOException {
-        log.destinations(A, B);
+        wal.destinations(A, B);
         appendOneOfEach();
-        log.restart();
-        BatchDestinations destinations = log.destinations(C);
+        wal.restart();
+        BatchDestinations destinations = wal.destinations(C);
         appendOneOfEach();
 
-        List<Frame> frames = log.frames();
+        List<Frame> frames = wal.frames();
         assertThat(frames).hasSize(2 * TENANTS.size());
         assertThat(frames.subList(0, TENANTS.size()))
                 .allSatisfy(frame -> assertThat(destinations.of(frame)).isIn(A, B));
@@ -94,157 +94,157 @@ class BatchDestinationsTest {
 
     @Test
     void aCopyThatAStartMadeOfWhatIsLostGoesWhereItsOriginalWould() throws IOException {
-        log.destinations(A);
-        BatchId id = log.append(TestBatches.logs(TENANTS.getFirst(), "a"));
+        wal.destinations(A);
+        BatchId id = wal.append(TestBatches.logs(TENANTS.getFirst(), "a"));
         startAfterACrash();
-        log.destinations(B);
-        Files.delete(log.directory().resolve("000001.wal"));
+        wal.destinations(B);
+        Files.delete(wal.directory().resolve("000001.wal"));
         startAfterACrash();
 
-        BatchDestinations destinations = log.destinations(B);
+        BatchDestinations destinations = wal.destinations(B);
 
-        assertThat(log.deliverAll(destinations, B)).isEmpty();
-        assertThat(log.deliverAll(destinations, A)).containsExactly(id);
+        assertThat(wal.deliverAll(destinations, B)).isEmpty();
+        assertThat(wal.deliverAll(destinations, A)).containsExactly(id);
     }
 
     @Test
     void aRemovedEndpointIsForgottenOnceItHasAllItsBatches() throws IOException {
-        log.destinations(A, B);
+        wal.destinations(A, B);
         appendOneOfEach();
-        log.restart();
-        BatchDestinations destinations = log.destinations(B);
+        wal.restart();
+        BatchDestinations destinations = wal.destinations(B);
         assertThat(destinations.endpoints()).containsExactly(B, A);
-        log.deliverAll(destinations, B);
-        log.restart();
-        assertThat(log.destinations(B).endpoints()).containsExactly(B, A);
+        wal.deliverAll(destinations, B);
+        wal.restart();
+        assertThat(wal.destinations(B).endpoints()).containsExactly(B, A);
 
-        log.deliverAll(destinations, A);
-        log.restart();
+        wal.deliverAll(destinations, A);
+        wal.restart();
 
-        assertThat(log.destinations(B).endpoints()).containsExactly(B);
+        assertThat(wal.destinations(B).endpoints()).containsExactly(B);
     }
 
     @Test
     void aRemovedEndpointWithoutABacklogIsForgottenAtOnce() throws IOException {
-        log.deliverAll(log.destinations(A), A);
+        wal.deliverAll(wal.destinations(A), A);
         appendOneOfEach();
-        log.restart();
-        log.deliverAll(log.destinations(A), A);
-        log.restart();
+        wal.restart();
+        wal.deliverAll(wal.destinations(A), A);
+        wal.restart();
 
-        assertThat(log.destinations(B).endpoints()).containsExactly(B);
+        assertThat(wal.destinations(B).endpoints()).containsExactly(B);
     }
 
     @Test
     void aReturningEndpointIsNotSentBatchesThatAnotherHas() throws IOException {
-        log.destinations(A, B);
+        wal.destinations(A, B);
         appendOneOfEach();
-        log.restart();
-        BatchDestinations alone = log.destinations(B);
-        assertThat(log.deliverAll(alone, A)).isNotEmpty();
+        wal.restart();
+        BatchDestinations alone = wal.destinations(B);
+        assertThat(wal.deliverAll(alone, A)).isNotEmpty();
         appendOneOfEach();
-        log.deliverAll(alone, B);
-        log.restart();
-        BatchDestinations again = log.destinations(A, B);
+        wal.deliverAll(alone, B);
+        wal.restart();
+        BatchDestinations again = wal.destinations(A, B);
         appendOneOfEach();
-        Set<BatchId> ofB = new HashSet<>(log.deliverAll(again, B));
+        Set<BatchId> ofB = new HashSet<>(wal.deliverAll(again, B));
         // The node is killed before A has durably passed the batches that arrived while it was away.
-        log.restart();
+        wal.restart();
 
-        List<BatchId> ofA = log.deliverAll(log.destinations(A, B), A);
+        List<BatchId> ofA = wal.deliverAll(wal.destinations(A, B), A);
 
-        List<BatchId> last = log.ids().subList(2 * TENANTS.size(), 3 * TENANTS.size());
+        List<BatchId> last = wal.ids().subList(2 * TENANTS.size(), 3 * TENANTS.size());
         assertThat(ofA).isNotEmpty().containsExactlyElementsOf(last.stream().filter(id -> !ofB.contains(id)).toList());
     }
 
     @Test
     void aCopyOfWhatWasLongDeliveredGoesToNobody() throws IOException {
-        log.destinations(A);
-        log.append(TestBatches.logs(TENANTS.getFirst(), "a"));
+        wal.destinations(A);
+        wal.append(TestBatches.logs(TENANTS.getFirst(), "a"));
         startAfterACrash();
-        assertThat(log.deliverAll(log.destinations(B), A)).hasSize(1);
+        assertThat(wal.deliverAll(wal.destinations(B), A)).hasSize(1);
         startAfterACrash();
 
-        BatchDestinations destinations = log.destinations(B);
+        BatchDestinations destinations = wal.destinations(B);
 
         assertThat(destinations.endpoints()).containsExactly(B);
-        assertThat(log.deliverAll(destinations, B)).isEmpty();
+        assertThat(wal.deliverAll(destinations, B)).isEmpty();
     }
 
     @Test
     void theFirstListStartsAtTheHandoffPositionWithoutAnEndpointsFile() throws IOException {
         Destination only = new Destination(Destination.ONLY, A.endpoint());
-        BatchDestinations before = log.destinations(only);
+        BatchDestinations before = wal.destinations(only);
         appendOneOfEach();
-        log.deliverAll(before, only);
-        log.append(TestBatches.logs(TENANTS.getFirst(), "not delivered"));
+        wal.deliverAll(before, only);
+        wal.append(TestBatches.logs(TENANTS.getFirst(), "not delivered"));
         Files.delete(data.resolve("wal/endpoints.txt"));
-        log.restart();
+        wal.restart();
 
-        BatchDestinations destinations = log.destinations(B, C);
+        BatchDestinations destinations = wal.destinations(B, C);
 
-        List<BatchId> delivered = log.deliverAll(destinations, B);
-        delivered.addAll(log.deliverAll(destinations, C));
-        assertThat(delivered).containsExactly(log.ids().getLast());
+        List<BatchId> delivered = wal.deliverAll(destinations, B);
+        delivered.addAll(wal.deliverAll(destinations, C));
+        assertThat(delivered).containsExactly(wal.ids().getLast());
     }
 
     @Test
     void noBatchIsLostWhenTheEndpointsFileIsDeleted() throws IOException {
-        BatchDestinations before = log.destinations(A, B);
+        BatchDestinations before = wal.destinations(A, B);
         appendOneOfEach();
-        List<BatchId> ofA = log.deliverAll(before, A);
+        List<BatchId> ofA = wal.deliverAll(before, A);
         Files.delete(data.resolve("wal/endpoints.txt"));
-        log.restart();
+        wal.restart();
 
-        BatchDestinations destinations = log.destinations(A);
+        BatchDestinations destinations = wal.destinations(A);
 
-        assertThat(log.deliverAll(destinations, A))
-                .containsAll(log.ids().stream().filter(id -> !ofA.contains(id)).toList());
+        assertThat(wal.deliverAll(destinations, A))
+                .containsAll(wal.ids().stream().filter(id -> !ofA.contains(id)).toList());
     }
 
     @Test
     void aLogThatBeginsAnewIsSharedFromItsBeginning() throws IOException {
         Files.writeString(data.resolve("wal/endpoints.txt"), "73728000 a=grpc://10.0.0.1:9401\n");
-        BatchDestinations destinations = log.destinations(A);
+        BatchDestinations destinations = wal.destinations(A);
         appendOneOfEach();
 
-        assertThat(log.deliverAll(destinations, A)).isEqualTo(log.ids());
+        assertThat(wal.deliverAll(destinations, A)).isEqualTo(wal.ids());
     }
 
     @Test
     void aMovedEndpointGetsOlderBatchesAtItsNewAddress() throws IOException {
-        log.destinations(A, B);
+        wal.destinations(A, B);
         appendOneOfEach();
-        log.restart();
+        wal.restart();
         Destination moved = Destination.parse("a=grpc://10.9.9.9:9401");
 
-        BatchDestinations destinations = log.destinations(moved, B);
+        BatchDestinations destinations = wal.destinations(moved, B);
 
         assertThat(destinations.endpoints()).containsExactlyInAnyOrder(moved, B);
-        assertThat(log.frames()).allSatisfy(frame -> assertThat(destinations.of(frame)).isIn(moved, B));
+        assertThat(wal.frames()).allSatisfy(frame -> assertThat(destinations.of(frame)).isIn(moved, B));
         assertThat(Files.readAllLines(data.resolve("wal/endpoints.txt")))
                 .hasSize(2).startsWith("0 a=grpc://10.9.9.9:9401 b=grpc://10.0.0.2:9401");
     }
 
     @Test
     void aDamagedFileOfSeveralEndpointsIsNamedAndNothingIsGuessed() throws IOException {
-        log.destinations(A, B);
+        wal.destinations(A, B);
         damage("a=grpc", "c=grpc");
-        log.restart();
+        wal.restart();
 
-        assertThatIOException().isThrownBy(() -> log.destinations(A, B))
+        assertThatIOException().isThrownBy(() -> wal.destinations(A, B))
                 .withMessageContaining("endpoints.txt is damaged");
-        assertThatIOException().isThrownBy(() -> log.destinations(A)).withMessageContaining("endpoints.txt is damaged");
+        assertThatIOException().isThrownBy(() -> wal.destinations(A)).withMessageContaining("endpoints.txt is damaged");
     }
 
     @Test
     void aDamagedFileOfOneEndpointIsMadeAnewAndNothingIsLost() throws IOException {
-        log.destinations(A);
-        BatchId id = log.append(TestBatches.logs(TENANTS.getFirst(), "a"));
+        wal.destinations(A);
+        BatchId id = wal.append(TestBatches.logs(TENANTS.getFirst(), "a"));
         damage("0 a=", "90000 a=");
-        log.restart();
+        wal.restart();
 
-        assertThat(log.deliverAll(log.destinations(A), A)).containsExactly(id);
+        assertThat(wal.deliverAll(wal.destinations(A), A)).containsExactly(id);
     }
 
     private void damage(String before, String after) throws IOException {
@@ -255,20 +255,20 @@ class BatchDestinationsTest {
 
     private void appendOneOfEach() throws IOException {
         for (TenantId tenant : TENANTS) {
-            log.append(TestBatches.logs(tenant, "row of " + tenant + " " + log.ids().size()));
+            wal.append(TestBatches.logs(tenant, "row of " + tenant + " " + wal.ids().size()));
         }
     }
 
     /// The WAL was not closed, so the start copies the batches that may not be durable.
     private void startAfterACrash() throws IOException {
-        Path copy = data.resolve("after-" + log.epoch());
+        Path copy = data.resolve("after-" + wal.epoch());
         Files.createDirectories(copy.resolve("wal"));
-        try (Stream<Path> files = Files.list(log.directory())) {
+        try (Stream<Path> files = Files.list(wal.directory())) {
             for (Path file : files.toList()) {
                 Files.copy(file, copy.resolve("wal").resolve(file.getFileName()));
             }
         }
-        log.close();
-        log = new FollowedLog(copy, new TestClocks(ARRIVAL));
+        wal.close();
+        wal = new FollowedWal(copy, new TestClocks(ARRIVAL));
     }
 }

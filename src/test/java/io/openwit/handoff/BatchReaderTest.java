@@ -27,17 +27,17 @@ class BatchReaderTest {
     /// gRPC may take a message long after it was sent, for example while it connects.
     @Test
     void untakenMessagesStayWholeWhileOthersAreRead() throws Exception {
-        try (FollowedLog log = new FollowedLog(directory, new TestClocks(1_000_000_000L))) {
+        try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L))) {
             // The texts are long, so that each batch is read from the WAL by itself, and do not compress.
             SplittableRandom random = new SplittableRandom(7);
             for (int i = 0; i < 4; i++) {
                 String text = random.ints(700_000, ' ', '~').collect(
                         StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                         .toString();
-                log.append(TestBatches.logs(TenantId.DEFAULT, text));
+                wal.append(TestBatches.logs(TenantId.DEFAULT, text));
             }
             try (BatchReader reader = new BatchReader(
-                    log.follower("handoff", true), FollowedLog.NODE, log.epoch(),
+                    wal.follower("handoff", true), FollowedWal.NODE, wal.epoch(),
                     new SentRows(Compression.LZ4, Optional.empty()))) {
                 List<List<PutMessage>> read = new ArrayList<>();
                 List<byte[]> expected = new ArrayList<>();

@@ -68,7 +68,7 @@ class HandoffTest {
     Path dir;
 
     private final Telemetry telemetry = new Telemetry(CLOCKS, OpenTelemetry.noop());
-    private FollowedLog log;
+    private FollowedWal wal;
     private FakeStorage storage;
     private BatchLetters letters;
     private Follower follower;
@@ -81,7 +81,7 @@ class HandoffTest {
 
     @BeforeEach
     void open() throws Exception {
-        log = new FollowedLog(dir.resolve("data"), CLOCKS);
+        wal = new FollowedWal(dir.resolve("data"), CLOCKS);
         letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry);
         storage = new FakeStorage(0);
     }
@@ -91,7 +91,7 @@ class HandoffTest {
         stopHandoff();
         letterWriter.close();
         storage.close();
-        log.close();
+        wal.close();
     }
 
     @Test
@@ -125,7 +125,7 @@ class HandoffTest {
         awaitStored();
 
         String common = "\",\"tenant\":\"acme\",\"signal\":\"logs\",\"rows\":";
-        String sender = ",\"sender\":\"n1\",\"sender_epoch\":" + log.epoch();
+        String sender = ",\"sender\":\"n1\",\"sender_epoch\":" + wal.epoch();
         assertThat(storage.received())
                 .extracting(Received::metadata)
                 .containsExactly(
@@ -167,8 +167,8 @@ class HandoffTest {
         append(TestBatches.logs(ACME, "c"));
         start(config());
 
-        await().atMost(60, SECONDS).until(() -> handoff.sentBytes() >= log.endBytes() && early.size() == 2);
-        assertThat(handoff.storedBytes()).isLessThan(log.endBytes());
+        await().atMost(60, SECONDS).until(() -> handoff.sentBytes() >= wal.endBytes() && early.size() == 2);
+        assertThat(handoff.storedBytes()).isLessThan(wal.endBytes());
         assertThat(storage.timesReceived()).containsValue(1).hasSize(3);
 
         mayAnswerFirst.countDown();
@@ -232,7 +232,7 @@ class HandoffTest {
                 .contains("has not answered batch " + first));
         await().atMost(60, SECONDS).until(() -> {
             slow.advanceMillis(50);
-            return handoff.storedBytes() >= log.endBytes();
+            return handoff.storedBytes() >= wal.endBytes();
         });
         assertThat(storage.timesReceived()).containsEntry(first.toString(), 2).hasSize(3);
         assertThat(storage.received()).hasSize(4);
@@ -386,7 +386,7 @@ class HandoffTest {
 
         await().atMost(60, SECONDS).untilAsserted(() -> assertThat(
                 telemetry.alarms().standing().getOrDefault("storage-slow", ""))
-                .contains("has not ended a stream", log.ids().getFirst().toString()));
+                .contains("has not ended a stream", wal.ids().getFirst().toString()));
         mayEnd.countDown();
         awaitStored();
         assertThat(storage.received()).hasSize(1);
@@ -404,7 +404,7 @@ class HandoffTest {
         for (int i = 0; i < 10; i++) {
             append(TestBatches.logs(ACME, "row " + i, "row " + i / 2));
         }
-        BatchId bad = log.ids().get(2);
+        BatchId bad = wal.ids().get(2);
         assertThat(bad.toString()).endsWith("-3");
         return bad;
     }
@@ -506,7 +506,7 @@ class HandoffTest {
             for (int i = 0; i < 10; i++) {
                 append(TestBatches.logs(ACME, status.code() + " row " + i));
             }
-            String bad = log.ids().get(2).toString();
+            String bad = wal.ids().get(2).toString();
 
             start(config());
 
@@ -519,10 +519,10 @@ class HandoffTest {
             assertThat(telemetry.alarms().standing()).containsOnlyKeys("dead-letters");
             stopHandoff();
             storage.close();
-            log.close();
+            wal.close();
             letters.remove(BatchId.parse(bad));
             Path next = Files.createTempDirectory(dir, "next");
-            log = new FollowedLog(next, CLOCKS);
+            wal = new FollowedWal(next, CLOCKS);
             storage = new FakeStorage(0);
         }
     }
@@ -542,7 +542,7 @@ class HandoffTest {
         start(withTimeout(Acknowledge.PER_STREAM, Duration.ofSeconds(10)));
 
         awaitStored();
-        assertThat(letters.all()).extracting(BatchLetter::batch).containsExactly(log.ids().get(6));
+        assertThat(letters.all()).extracting(BatchLetter::batch).containsExactly(wal.ids().get(6));
     }
 
     /// Also when the dead letters are full, and the refused batches stay in the WAL.
@@ -632,7 +632,7 @@ class HandoffTest {
         start(config());
         append(TestBatches.logs(ACME, "a"));
         awaitStored();
-        silentOver.add(log.ids().getFirst().toString().replaceFirst("-1$", "-2"));
+        silentOver.add(wal.ids().getFirst().toString().replaceFirst("-1$", "-2"));
         BatchId stuck = append(TestBatches.logs(ACME, "b"));
         append(TestBatches.logs(ACME, "c"));
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().size() == 3);
@@ -685,7 +685,7 @@ class HandoffTest {
         for (int i = 0; i < 10; i++) {
             append(TestBatches.logs(ACME, "row " + i));
         }
-        String bad = log.ids().get(2).toString();
+        String bad = wal.ids().get(2).toString();
 
         start(config());
 
@@ -697,7 +697,7 @@ class HandoffTest {
         append(TestBatches.logs(ACME, "later"));
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().size() == 11);
         assertThat(letters.all()).isEmpty();
-        assertThat(handoff.storedBytes()).isLessThan(log.endBytes());
+        assertThat(handoff.storedBytes()).isLessThan(wal.endBytes());
 
         storage.react((id, answers) -> answers.answer(id));
         awaitStored();
@@ -796,7 +796,7 @@ class HandoffTest {
         });
         append(TestBatches.logs(ACME, "later"));
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().size() == 11);
-        assertThat(handoff.storedBytes()).isLessThan(log.endBytes());
+        assertThat(handoff.storedBytes()).isLessThan(wal.endBytes());
 
         storage.react((id, answers) -> answers.answer(id));
         awaitStored();
@@ -843,11 +843,11 @@ class HandoffTest {
             answers.answer(id);
         });
         append(TestBatches.logs(ACME, "mine"));
-        long mine = log.endBytes();
+        long mine = wal.endBytes();
         for (int i = 0; i < 1_000; i++) {
             append(TestBatches.logs(other, "other " + i));
         }
-        await().atMost(60, SECONDS).until(() -> handoff.sentBytes() >= log.endBytes());
+        await().atMost(60, SECONDS).until(() -> handoff.sentBytes() >= wal.endBytes());
         assertThat(handoff.storedBytes()).as("the one that is not answered").isLessThan(mine);
 
         mayAnswer.countDown();
@@ -922,7 +922,7 @@ class HandoffTest {
     }
 
     private BatchId append(Batch batch) throws IOException {
-        return log.append(batch);
+        return wal.append(batch);
     }
 
     private FlightEndpoint endpoint() {
@@ -938,15 +938,15 @@ class HandoffTest {
     }
 
     private void open(HandoffConfig config) throws IOException {
-        follower = log.follower("handoff", true);
+        follower = wal.follower("handoff", true);
         handoff = new Handoff(
                 config,
                 follower,
                 share,
                 letters,
                 letterWriter,
-                FollowedLog.NODE,
-                log.epoch(),
+                FollowedWal.NODE,
+                wal.epoch(),
                 clocks,
                 new Random(1),
                 telemetry);
@@ -975,6 +975,6 @@ class HandoffTest {
     }
 
     private void awaitStored() {
-        await().atMost(60, SECONDS).until(() -> handoff.storedBytes() >= log.endBytes());
+        await().atMost(60, SECONDS).until(() -> handoff.storedBytes() >= wal.endBytes());
     }
 }

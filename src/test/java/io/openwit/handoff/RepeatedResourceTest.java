@@ -45,7 +45,7 @@ class RepeatedResourceTest {
 
     @Test
     void rowsThatShareALargeResourceAreArchivedRestoredReplayedRedrivenAndDumpedWithASmallHeap() throws Exception {
-        Path log = dir.resolve("output");
+        Path wal = dir.resolve("output");
         try (FakeStorage storage = new FakeStorage(0)) {
             Process process = new ProcessBuilder(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -61,10 +61,10 @@ class RepeatedResourceTest {
                     dir.resolve("data").toString(),
                     Integer.toString(storage.port()))
                     .redirectOutput(Redirect.DISCARD)
-                    .redirectError(log.toFile())
+                    .redirectError(wal.toFile())
                     .start();
             try {
-                assertThat(process.waitFor()).as("3 means a full heap%n%s", Files.readString(log)).isZero();
+                assertThat(process.waitFor()).as("3 means a full heap%n%s", Files.readString(wal)).isZero();
             } finally {
                 process.destroyForcibly();
             }
@@ -87,16 +87,16 @@ class RepeatedResourceTest {
             Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
             Batch first = batch(0);
             BatchId id;
-            try (FollowedLog log = new FollowedLog(data, clocks);
+            try (FollowedWal wal = new FollowedWal(data, clocks);
                     Archive archive = new Archive(
                             ArchiveConfig.at(data.resolve("archive"), 1 << 30),
-                            log.follower("archive", true),
+                            wal.follower("archive", true),
                             new FileDisk(),
                             clocks,
                             new Random(1),
                             telemetry)) {
-                id = log.append(first);
-                log.append(batch(ROWS / 2)); // half of its rows are duplicates, so it is opened and sealed again
+                id = wal.append(first);
+                wal.append(batch(ROWS / 2)); // half of its rows are duplicates, so it is opened and sealed again
                 assertThat(archive.step()).isTrue();
             }
 

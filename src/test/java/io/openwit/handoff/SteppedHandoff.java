@@ -24,7 +24,7 @@ public final class SteppedHandoff implements AutoCloseable {
     public static SteppedHandoff open(
             ManagedChannel channel,
             Duration answerTimeout,
-            Wal log,
+            Wal wal,
             BatchDestinations destinations,
             Destination to,
             NodeId node,
@@ -40,7 +40,7 @@ public final class SteppedHandoff implements AutoCloseable {
                 HandoffConfig.DEFAULT_STREAM_BATCHES,
                 MAX_IN_FLIGHT_BYTES,
                 answerTimeout);
-        Follower follower = log.follower(to.follower(), true);
+        Follower follower = wal.follower(to.follower(), true);
         Handoff handoff = new Handoff(
                 config,
                 new FlightConnection(config, channel),
@@ -49,7 +49,7 @@ public final class SteppedHandoff implements AutoCloseable {
                 letters,
                 Runnable::run,
                 node,
-                log.epoch(),
+                wal.epoch(),
                 clocks,
                 random,
                 telemetry);

@@ -58,30 +58,30 @@ class WalReplayTest {
 
     private final List<Damage> damages = new ArrayList<>();
     private final List<String> undelivered = new ArrayList<>();
-    private FollowedLog log;
+    private FollowedWal wal;
     private FakeStorage storage;
 
     @BeforeEach
     void open() throws IOException {
-        log = new FollowedLog(dir.resolve("data"), CLOCKS);
-        log.destinations(Destination.parse("handoff=grpc://10.0.0.1:9401"));
+        wal = new FollowedWal(dir.resolve("data"), CLOCKS);
+        wal.destinations(Destination.parse("handoff=grpc://10.0.0.1:9401"));
         storage = new FakeStorage(0);
     }
 
     @AfterEach
     void close() throws IOException {
         storage.close();
-        log.close();
+        wal.close();
     }
 
     @Test
     void undeliveredBatchesAreSentWithoutDuplicatesUnderTheirOwnIds() throws Exception {
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        log.append(TestBatches.logs(ACME, "c"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
         pass(2);
-        BatchId first = log.append(TestBatches.logs(ACME, "d", "b", "e"));
-        log.append(TestBatches.logs(ACME, "a", "b"));
-        BatchId last = log.append(TestBatches.of(Signal.METRICS, ACME, "m"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "d", "b", "e"));
+        wal.append(TestBatches.logs(ACME, "a", "b"));
+        BatchId last = wal.append(TestBatches.of(Signal.METRICS, ACME, "m"));
         Path copy = copy();
         Map<String, String> before = contentsOf(copy);
 
@@ -100,8 +100,8 @@ class WalReplayTest {
 
     @Test
     void aPositionThatIsMissingOrDamagedMeansThatEverythingComesAgain() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
         pass(2);
         Path copy = copy();
         assertThat(replay(copy, storage).batches()).isZero();
@@ -119,12 +119,12 @@ class WalReplayTest {
         List<String> expected = new ArrayList<>();
         for (int segment = 1; segment <= 4; segment++) {
             for (int i = 0; i < 3; i++) {
-                BatchId id = log.append(TestBatches.logs(ACME, "row " + segment + " " + i));
+                BatchId id = wal.append(TestBatches.logs(ACME, "row " + segment + " " + i));
                 if (segment != 1 && segment != 3) {
                     expected.add(id.toString());
                 }
             }
-            log.restart();
+            wal.restart();
         }
         Path copy = copy();
         StoredBatch second = batches(copy).get(4);
@@ -143,7 +143,7 @@ class WalReplayTest {
     @Test
     void aCopyThatWasCutDeliversWhatItHasAndSaysThatTheRestIsMissing() throws Exception {
         for (int i = 0; i < 5; i++) {
-            log.append(TestBatches.logs(ACME, "row " + i));
+            wal.append(TestBatches.logs(ACME, "row " + i));
         }
         Path copy = copy();
         StoredBatch fourth = batches(copy).get(3);
@@ -161,11 +161,11 @@ class WalReplayTest {
 
     @Test
     void damageThatTheHandoffHasPassedIsNoLoss() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
-        log.restart();
-        log.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.restart();
+        wal.append(TestBatches.logs(ACME, "b"));
         pass(2);
-        BatchId owed = log.append(TestBatches.logs(ACME, "c"));
+        BatchId owed = wal.append(TestBatches.logs(ACME, "c"));
         Path copy = copy();
         Files.write(copy.resolve("000001.wal"), new byte[8192]);
 
@@ -177,7 +177,7 @@ class WalReplayTest {
     @Test
     void anInterruptedReplayContinuesWithTheRest() throws Exception {
         for (int i = 0; i < 6; i++) {
-            log.append(TestBatches.logs(ACME, "row " + i));
+            wal.append(TestBatches.logs(ACME, "row " + i));
         }
         Path copy = copy();
         AtomicInteger taken = new AtomicInteger();
@@ -204,9 +204,9 @@ class WalReplayTest {
 
     @Test
     void aRefusedBatchIsNamedAndTheOthersAreDelivered() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
-        BatchId bad = log.append(TestBatches.logs(ACME, "b"));
-        log.append(TestBatches.logs(ACME, "c"));
+        wal.append(TestBatches.logs(ACME, "a"));
+        BatchId bad = wal.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
         storage.react((id, answers) -> {
             if (id.equals(bad.toString())) {
                 throw CallStatus.INVALID_ARGUMENT.withDescription("bad rows").toRuntimeException();
@@ -226,10 +226,10 @@ class WalReplayTest {
     void eachOfSeveralEndpointsGetsWhatTheNodeOwesIt() throws Exception {
         Destination a = Destination.parse("a=grpc://10.0.0.1:9401");
         Destination b = Destination.parse("b=grpc://10.0.0.2:9401");
-        BatchDestinations destinations = log.destinations(a, b);
+        BatchDestinations destinations = wal.destinations(a, b);
         Map<String, String> owners = new TreeMap<>();
         for (TenantId tenant : IntStream.range(0, 20).mapToObj(i -> new TenantId("t" + i)).toList()) {
-            owners.put(log.append(TestBatches.logs(tenant, "row of " + tenant)).toString(),
+            owners.put(wal.append(TestBatches.logs(tenant, "row of " + tenant)).toString(),
                     destinations.of(tenant).name());
         }
         List<String> ofA = owners.keySet().stream().filter(id -> owners.get(id).equals("a")).toList();
@@ -261,7 +261,7 @@ class WalReplayTest {
 
     /// Lets the handoff pass some batches, as if storage had answered them.
     private void pass(int batches) throws IOException {
-        Follower follower = log.follower(Destination.ONLY, true);
+        Follower follower = wal.follower(Destination.ONLY, true);
         for (int i = 0; i < batches; i++) {
             Frame frame = follower.next();
             follower.advance(frame.end());
@@ -272,7 +272,7 @@ class WalReplayTest {
     /// Copies the WAL as it is, as after a crash.
     private Path copy() throws IOException {
         Path copy = Files.createDirectories(dir.resolve("copy"));
-        try (Stream<Path> files = Files.list(log.directory())) {
+        try (Stream<Path> files = Files.list(wal.directory())) {
             for (Path file : files.toList()) {
                 Files.copy(file, copy.resolve(file.getFileName()));
             }

@@ -636,14 +636,14 @@ class IngestNodeTest {
     }
 
     @Test
-    void anIdleLogIsSealedOnce() throws IOException {
+    void anIdleWalGetsOneEndMark() throws IOException {
         open();
         consume(TestBatches.of("a"));
-        assertThat(node.wal().sealed()).isFalse();
+        assertThat(node.wal().hasEndMark()).isFalse();
         clocks.passSeconds(2);
 
         assertThat(node.writeLoop().step()).isTrue();
-        assertThat(node.wal().sealed()).isTrue();
+        assertThat(node.wal().hasEndMark()).isTrue();
         assertThat(node.writeLoop().step()).isFalse();
     }
 

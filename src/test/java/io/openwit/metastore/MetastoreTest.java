@@ -3,7 +3,7 @@ package io.openwit.metastore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.metastore.BatchInfo.State;
@@ -51,7 +51,7 @@ class MetastoreTest {
     private final AtomicLong stored = new AtomicLong();
     private List<FailedBatch> failed = List.of();
     private boolean answersAreLost;
-    private FollowedLog log;
+    private FollowedWal wal;
     private Follower follower;
     private MetadataDatabase database;
     private BatchFinder finder;
@@ -70,8 +70,8 @@ class MetastoreTest {
     @BeforeEach
     void open() throws Exception {
         sql("drop schema public cascade", "create schema public");
-        log = new FollowedLog(dir, clocks);
-        follower = log.follower("metastore", false);
+        wal = new FollowedWal(dir, clocks);
+        follower = wal.follower("metastore", false);
         stored.set(follower.durable().bytes());
         connect(postgres.connectionString());
     }
@@ -100,7 +100,7 @@ class MetastoreTest {
                             return answer;
                         }),
                 follower,
-                new NodeStart(FollowedLog.NODE, log.epoch(), log.incarnation(), newLog, follower.durable().bytes()),
+                new NodeStart(FollowedWal.NODE, wal.epoch(), wal.incarnation(), newLog, follower.durable().bytes()),
                 List.of(new WatchedPosition("handoff", stored::get)),
                 frame -> "handoff",
                 () -> failed,
@@ -112,13 +112,13 @@ class MetastoreTest {
     @AfterEach
     void close() throws Exception {
         database.close();
-        log.close();
+        wal.close();
     }
 
     @Test
     void everyBatchGetsARowAndThePositionFollows() throws Exception {
-        BatchId first = log.append(TestBatches.logs(ACME, "a", "b"));
-        BatchId second = log.append(TestBatches.logs(ACME, "b", "c", "d"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "a", "b"));
+        BatchId second = wal.append(TestBatches.logs(ACME, "b", "c", "d"));
 
         metastore.step();
 
@@ -132,7 +132,7 @@ class MetastoreTest {
 
     @Test
     void aBatchIsStoredFromTheSecondInWhichTheHandoffPassedIt() throws Exception {
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         assertThat(finder.find(id).orElseThrow().state()).isEqualTo(State.WAL_WRITTEN);
 
@@ -147,15 +147,15 @@ class MetastoreTest {
 
     @Test
     void batchesAreFoundByTenantTimeAndState() throws Exception {
-        BatchId first = log.append(TestBatches.logs(ACME, "a"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "a"));
         clocks.advanceMillis(60_000);
-        BatchId second = log.append(TestBatches.logs(ACME, "b", "b2"));
-        BatchId third = log.append(TestBatches.logs(new TenantId("globex"), "c"));
+        BatchId second = wal.append(TestBatches.logs(ACME, "b", "b2"));
+        BatchId third = wal.append(TestBatches.logs(new TenantId("globex"), "c"));
         failed = List.of(new FailedBatch(second, "transfer", "no such column", NOON));
-        stored.set(log.endBytes());
+        stored.set(wal.endBytes());
         metastore.step();
         clocks.advanceMillis(1_000);
-        BatchId waiting = log.append(TestBatches.logs(ACME, "d"));
+        BatchId waiting = wal.append(TestBatches.logs(ACME, "d"));
         metastore.step();
 
         assertThat(search(null, null, null, null)).containsExactly(waiting, third, second, first);
@@ -182,7 +182,7 @@ class MetastoreTest {
 
     @Test
     void aBatchIsFailedAsLongAsTheNodeSaysSo() throws Exception {
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         failed = List.of(new FailedBatch(id, "transfer", "no such column", NOON));
         metastore.step();
         BatchInfo info = finder.find(id).orElseThrow();
@@ -201,7 +201,7 @@ class MetastoreTest {
         database.close();
         int port = freePort();
         connect(postgres.connectionString().replace(":" + postgres.port() + "/", ":" + port + "/"));
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         long before = follower.durable().bytes();
 
         assertThat(metastore.step()).isFalse();
@@ -228,10 +228,10 @@ class MetastoreTest {
 
     @Test
     void aFailureInTheMiddleIsRetriedAndTheAlarmEnds() throws Exception {
-        BatchId first = log.append(TestBatches.logs(ACME, "a"));
+        BatchId first = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         sql("alter table openwit_batches rename to openwit_batches_away");
-        BatchId second = log.append(TestBatches.logs(ACME, "b"));
+        BatchId second = wal.append(TestBatches.logs(ACME, "b"));
 
         metastore.step();
         assertThat(telemetry.alarms().standing()).containsKey("postgres-unreachable");
@@ -248,7 +248,7 @@ class MetastoreTest {
 
     @Test
     void batchesMissingFromARestoredPostgresAreReplayedFromTheWal() throws Exception {
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         clocks.advanceMillis(2_000);
         metastore.step();
@@ -264,13 +264,13 @@ class MetastoreTest {
     /// Postgres is restored and restarted while no connection is in use, so no error reveals it.
     @Test
     void aPostgresThatWasRestoredInAQuietTimeIsToldWhatItHasForgotten() throws Exception {
-        BatchId kept = log.append(TestBatches.logs(ACME, "a"));
+        BatchId kept = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         sql("create schema old", "create table old.batches as table openwit_batches",
                 "create table old.logs as table openwit_logs",
                 "create table old.positions as table openwit_follower_positions");
-        BatchId forgotten = log.append(TestBatches.logs(ACME, "b"));
-        stored.set(log.endBytes());
+        BatchId forgotten = wal.append(TestBatches.logs(ACME, "b"));
+        stored.set(wal.endBytes());
         clocks.advanceMillis(1_000);
         metastore.step();
         assertThat(finder.find(forgotten).orElseThrow().state()).isEqualTo(State.STORED);
@@ -289,7 +289,7 @@ class MetastoreTest {
 
     @Test
     void aPostgresThatComesBackEmptyGetsItsTablesAndEverythingAgain() throws Exception {
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         failed = List.of(new FailedBatch(id, "transfer", "no such column", NOON));
         metastore.step();
 
@@ -303,13 +303,13 @@ class MetastoreTest {
     /// This happens to a process that was frozen while another one took its place.
     @Test
     void aNodeThatHasBeenStartedAgainElsewhereWritesNothingMore() throws Exception {
-        BatchId before = log.append(TestBatches.logs(ACME, "a"));
+        BatchId before = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         new BatchTables(database, 30, Long.MAX_VALUE)
-                .recordStart(new NodeStart(FollowedLog.NODE, log.epoch() + 1, 7, true, 0), List.of("handoff"), 0);
+                .recordStart(new NodeStart(FollowedWal.NODE, wal.epoch() + 1, 7, true, 0), List.of("handoff"), 0);
 
-        BatchId after = log.append(TestBatches.logs(ACME, "b"));
-        stored.set(log.endBytes());
+        BatchId after = wal.append(TestBatches.logs(ACME, "b"));
+        stored.set(wal.endBytes());
         stepForSeconds(20);
 
         assertThat(finder.find(after)).isEmpty();
@@ -322,12 +322,12 @@ class MetastoreTest {
         BatchTables tables = new BatchTables(database, 30, Long.MAX_VALUE);
         database.prepare();
         MetadataTables.Known lost = tables.recordStart(
-                new NodeStart(FollowedLog.NODE, log.epoch() - 1, 7, true, 0), List.of("handoff"), 0);
+                new NodeStart(FollowedWal.NODE, wal.epoch() - 1, 7, true, 0), List.of("handoff"), 0);
         tables.write(lost, 1 << 20, List.of(), List.of(new PositionSample("handoff", 1 << 20, 0)));
         database.close();
         connect(postgres.connectionString(), false);
 
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
 
         assertThat(finder.find(id).orElseThrow().state()).isEqualTo(State.WAL_WRITTEN);
@@ -347,7 +347,7 @@ class MetastoreTest {
     void aWriteWhoseAnswerFromPostgresWasLostRaisesNoAlarm() throws Exception {
         metastore.step();
         answersAreLost = true;
-        BatchId id = log.append(TestBatches.logs(ACME, "a"));
+        BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         metastore.step();
         answersAreLost = false;
 
@@ -365,7 +365,7 @@ class MetastoreTest {
                 Statement statement = backup.createStatement()) {
             backup.setAutoCommit(false);
             statement.execute("lock table openwit_batches in access exclusive mode");
-            log.append(TestBatches.logs(ACME, "a"));
+            wal.append(TestBatches.logs(ACME, "a"));
             metastore.step();
 
             assertThat(telemetry.alarms().standing().get("postgres-unreachable")).contains("lock timeout");
@@ -390,22 +390,22 @@ class MetastoreTest {
     /// not damage.
     @Test
     void batchesDroppedFromTheWalRaiseAnAlarmAndTheRestAreReplayed() throws Exception {
-        BatchId dropped = log.append(TestBatches.logs(ACME, "a"));
-        log.append(TestBatches.logs(ACME, "b"));
+        BatchId dropped = wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
         metastore.step();
         clocks.advanceMillis(1_000);
         metastore.step();
-        follower = log.follower("metastore", false); // a restart, which begins a new segment
-        BatchId kept = log.append(TestBatches.logs(ACME, "c"));
+        follower = wal.follower("metastore", false); // a restart, which begins a new segment
+        BatchId kept = wal.append(TestBatches.logs(ACME, "c"));
         connect(postgres.connectionString());
         metastore.step();
         clocks.advanceMillis(1_000);
         metastore.step();
-        follower = log.follower("metastore", false);
-        log.close();
+        follower = wal.follower("metastore", false);
+        wal.close();
         Files.delete(dir.resolve("wal/000001.wal"));
         sql("drop schema public cascade", "create schema public");
-        follower = log.follower("metastore", false);
+        follower = wal.follower("metastore", false);
         connect(postgres.connectionString());
 
         metastore.step();
@@ -421,19 +421,19 @@ class MetastoreTest {
     /// Postgres is unreachable for so long that the WAL drops batches to free room.
     @Test
     void batchesDroppedWhilePostgresWasDownRaiseAnAlarmAndTheRestAreReplayed() throws Exception {
-        log.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "a"));
         for (int second = 0; second < 3; second++) {
             metastore.step(); // the position is written one second later
             clocks.advanceMillis(1_000);
         }
-        follower = log.follower("metastore", false); // a restart, which begins a new segment
-        BatchId dropped = log.append(TestBatches.logs(ACME, "b"));
-        follower = log.follower("metastore", false);
-        BatchId kept = log.append(TestBatches.logs(ACME, "c"));
-        log.close();
+        follower = wal.follower("metastore", false); // a restart, which begins a new segment
+        BatchId dropped = wal.append(TestBatches.logs(ACME, "b"));
+        follower = wal.follower("metastore", false);
+        BatchId kept = wal.append(TestBatches.logs(ACME, "c"));
+        wal.close();
         Files.delete(dir.resolve("wal/000001.wal"));
         Files.delete(dir.resolve("wal/000002.wal"));
-        follower = log.follower("metastore", false);
+        follower = wal.follower("metastore", false);
         connect(postgres.connectionString(), false);
 
         metastore.step();

@@ -7,7 +7,7 @@ import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
@@ -33,7 +33,7 @@ class StorageKilledTest {
                 CutProxy proxy = new CutProxy(storage.port("flight"))) {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port()));
             List<BatchId> answered = new ArrayList<>();
-            try (Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
+            try (Resender sender = new Resender(config, RunningStorage.CLOCKS)) {
                 sender.listen(answered::add, refused -> {});
                 send(sender, 0, 1);
                 sender.awaitAnswers();
@@ -50,7 +50,7 @@ class StorageKilledTest {
 
             answered.clear();
             try (NodeInJvm returned = storage.startAgainInJvm();
-                    Redelivery sender = new Redelivery(config, RunningStorage.CLOCKS)) {
+                    Resender sender = new Resender(config, RunningStorage.CLOCKS)) {
                 sender.listen(answered::add, refused -> {});
                 send(sender, 0, BATCHES);
                 sender.awaitAnswers();
@@ -61,7 +61,7 @@ class StorageKilledTest {
         }
     }
 
-    private static void send(Redelivery sender, int from, int to) throws Exception {
+    private static void send(Resender sender, int from, int to) throws Exception {
         for (int i = from; i < to; i++) {
             sender.send(BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                     TestBatches.logs(new TenantId("acme"), "a" + i, "b" + i).rows());

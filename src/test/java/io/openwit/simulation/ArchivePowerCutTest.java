@@ -67,8 +67,8 @@ class ArchivePowerCutTest {
     }
 
     private void run() throws IOException {
-        try (Wal log = log(disk, clocks, new Telemetry(clocks, OpenTelemetry.noop()));
-                Archive archive = archive(disk, clocks, log, new Telemetry(clocks, OpenTelemetry.noop()))) {
+        try (Wal wal = wal(disk, clocks, new Telemetry(clocks, OpenTelemetry.noop()));
+                Archive archive = archive(disk, clocks, wal, new Telemetry(clocks, OpenTelemetry.noop()))) {
             disk.watch(new SimulatedDisk.Watcher() {
                 @Override
                 public void after(Operation operation, Path path) {
@@ -81,9 +81,9 @@ class ArchivePowerCutTest {
             for (int i = 0; i < BATCHES; i++) {
                 Batch batch = TestBatches.of(
                         i % 3 == 0 ? Signal.METRICS : Signal.LOGS, new TenantId("t" + i % 2), "row " + i);
-                log.append(
-                        log.stamp(), List.of(new Wal.Entry(batch.header(), new long[0], 0, batch.rows())));
-                log.force();
+                wal.append(
+                        wal.stamp(), List.of(new Wal.Entry(batch.header(), new long[0], 0, batch.rows())));
+                wal.force();
                 archive.step();
                 clocks.pass(i == BATCHES / 2 ? OVER_MIDNIGHT_NANOS : SECOND_NANOS / 2);
             }
@@ -110,10 +110,10 @@ class ArchivePowerCutTest {
         SimulatedDisk image = disk.afterPowerCut(kept);
         SimulatedClocks later = clocks.copy();
         Telemetry telemetry = new Telemetry(later, OpenTelemetry.noop());
-        try (Wal log = log(image, later, telemetry);
-                Archive archive = archive(image, later, log, telemetry)) {
+        try (Wal wal = wal(image, later, telemetry);
+                Archive archive = archive(image, later, wal, telemetry)) {
             List<BatchId> accepted = new ArrayList<>();
-            Follower observer = log.follower("observer", false);
+            Follower observer = wal.follower("observer", false);
             for (Frame frame = observer.next(); frame != null; frame = observer.next()) {
                 accepted.add(frame.id());
             }
@@ -138,15 +138,15 @@ class ArchivePowerCutTest {
         }
     }
 
-    private Wal log(SimulatedDisk on, SimulatedClocks by, Telemetry telemetry) throws IOException {
+    private Wal wal(SimulatedDisk on, SimulatedClocks by, Telemetry telemetry) throws IOException {
         WalConfig config = new WalConfig(
                 Setup.WAL, Setup.NODE, 1 << 20, 64 << 20, 0, true, Duration.ofHours(100));
         return Wal.open(config, on, by, new Random(images), telemetry, () -> 0);
     }
 
     /// Uses files of only a few batches, so that some end in the middle of the day.
-    private Archive archive(SimulatedDisk on, SimulatedClocks by, Wal log, Telemetry telemetry) throws IOException {
+    private Archive archive(SimulatedDisk on, SimulatedClocks by, Wal wal, Telemetry telemetry) throws IOException {
         ArchiveConfig config = ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(30_000, 2, 8);
-        return new Archive(config, log.follower("archive", true), on, by, new Random(images), telemetry);
+        return new Archive(config, wal.follower("archive", true), on, by, new Random(images), telemetry);
     }
 }

@@ -35,8 +35,8 @@ final class Recorder {
         this.violations = violations;
     }
 
-    void open(Wal log) throws IOException {
-        follower = log.follower(name, withRows);
+    void open(Wal wal) throws IOException {
+        follower = wal.follower(name, withRows);
     }
 
     /// Reads at most this many batches.

@@ -119,7 +119,7 @@ class RestartTest {
     }
 
     @Test
-    void aSealThatTheCacheAloneHadIsNoDamageWhenThePowerGoesLater() {
+    void anEndMarkThatTheCacheAloneHadIsNoDamageWhenThePowerGoesLater() {
         world = new World(1, Mutation.NONE, 8);
         Simulation.quietly(() -> {
             world.start();

@@ -1,7 +1,8 @@
 package io.openwit.simulation;
 
 /// A short, fixed sequence in which everything happens once: the first start, groups of one and of several batches, a
-/// new segment, heads files, recycling, positions, a seal, a kill, a second start with its copy, and a normal stop.
+/// new segment, heads files, recycling, positions, an end mark, a kill, a second start with its copy, and a normal
+/// stop.
 final class Script {
     static final int SEED = 11;
 

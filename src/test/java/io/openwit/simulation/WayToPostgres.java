@@ -2,8 +2,8 @@ package io.openwit.simulation;
 
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
-import io.openwit.handoff.Destination;
 import io.openwit.handoff.BatchDestinations;
+import io.openwit.handoff.Destination;
 import io.openwit.handoff.SteppedHandoff;
 import io.openwit.metastore.FailedBatch;
 import io.openwit.metastore.Metastore;
@@ -51,7 +51,7 @@ final class WayToPostgres {
     }
 
     void open(
-            Wal log,
+            Wal wal,
             BatchDestinations destinations,
             Map<Destination, SteppedHandoff> handoffs,
             BatchLetters letters,
@@ -63,13 +63,13 @@ final class WayToPostgres {
             watched.add(new WatchedPosition(to.follower(), handoff::storedBytes));
             watched.add(new WatchedPosition(WatchedPosition.sent(to.follower()), handoff::sentBytes));
         });
-        Follower opened = log.follower("metastore", false);
+        Follower opened = wal.follower("metastore", false);
         follower = Optional.of(opened);
         telemetry = Optional.of(newTelemetry);
         metastore = Optional.of(new Metastore(
                 postgres,
                 opened,
-                new NodeStart(Setup.NODE, log.epoch(), log.incarnation(), log.epoch() == 1, log.durable().bytes()),
+                new NodeStart(Setup.NODE, wal.epoch(), wal.incarnation(), wal.epoch() == 1, wal.durable().bytes()),
                 watched,
                 frame -> destinations.of(frame).follower(),
                 () -> letters.all().stream().map(WayToPostgres::failed).toList(),
@@ -109,8 +109,8 @@ final class WayToPostgres {
 
     /// @param safe batches that are stored or in a dead letter
     /// @param letters batches that are in a dead letter
-    void check(List<Delivered> log, Collection<BatchId> safe, Set<BatchId> letters, List<Violation> violations) {
-        for (Delivered batch : log) {
+    void check(List<Delivered> wal, Collection<BatchId> safe, Set<BatchId> letters, List<Violation> violations) {
+        for (Delivered batch : wal) {
             if (!postgres.batches().contains(batch.id()) && !isNamed(batch.position())) {
                 violations.add(new Violation(Invariant.I12_METADATA,
                         "Postgres lacks " + batch + ", and alarms name " + named));

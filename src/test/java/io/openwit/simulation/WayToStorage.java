@@ -3,10 +3,10 @@ package io.openwit.simulation;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.Disk;
+import io.openwit.handoff.BatchDestinations;
 import io.openwit.handoff.Destination;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.Redrive;
-import io.openwit.handoff.BatchDestinations;
 import io.openwit.handoff.SteppedHandoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
@@ -66,21 +66,21 @@ final class WayToStorage {
         present = List.copyOf(storages.keySet()).subList(0, 1);
     }
 
-    void open(Wal log, Disk disk, SimulatedClocks clocks, Telemetry telemetry) throws IOException {
+    void open(Wal wal, Disk disk, SimulatedClocks clocks, Telemetry telemetry) throws IOException {
         if (random.nextInt(3) == 0) {
             List<Destination> drawn = new ArrayList<>(storages.keySet());
             Collections.shuffle(drawn, random);
             present = List.copyOf(drawn.subList(0, 1 + random.nextInt(drawn.size())));
         }
-        BatchDestinations destinations = BatchDestinations.open(disk, Setup.WAL, log, present);
+        BatchDestinations destinations = BatchDestinations.open(disk, Setup.WAL, wal, present);
         BatchLetters found = new BatchLetters(disk, LETTERS, MAX_LETTER_BYTES, telemetry);
         letters = Optional.of(found);
         for (Destination to : destinations.endpoints()) {
             handoffs.put(to, SteppedHandoff.open(
-                    storages.get(to).channel(), ANSWER_TIMEOUT, log, destinations, to, Setup.NODE, found, clocks,
+                    storages.get(to).channel(), ANSWER_TIMEOUT, wal, destinations, to, Setup.NODE, found, clocks,
                     random, telemetry));
         }
-        postgres.open(log, destinations, handoffs, found, clocks, telemetry);
+        postgres.open(wal, destinations, handoffs, found, clocks, telemetry);
     }
 
     /// Runs one step of a random handoff or storage.
@@ -156,9 +156,9 @@ final class WayToStorage {
     }
 
     /// Compares the stored batches with those of the WAL, which are given in order.
-    void check(List<Delivered> log, Ledger ledger) {
+    void check(List<Delivered> wal, Ledger ledger) {
         Map<BatchId, Delivered> batches = new HashMap<>();
-        log.forEach(batch -> batches.put(batch.id(), batch));
+        wal.forEach(batch -> batches.put(batch.id(), batch));
         Set<BatchId> safe = new HashSet<>();
         storages.forEach((at, storage) -> {
             for (BatchId id : storage.durable()) {
@@ -174,12 +174,12 @@ final class WayToStorage {
             }
         });
         Map<Long, Long> ages = new HashMap<>();
-        log.stream().filter(batch -> safe.contains(batch.id())).forEach(batch -> checkCopies(batch, ledger, ages));
+        wal.stream().filter(batch -> safe.contains(batch.id())).forEach(batch -> checkCopies(batch, ledger, ages));
         List<BatchLetter> kept = letters.orElseThrow().all();
         kept.forEach(this::checkLetter);
         Set<BatchId> failed = kept.stream().map(BatchLetter::batch).collect(Collectors.toSet());
         safe.addAll(failed);
-        postgres.check(log, safe, failed, violations);
+        postgres.check(wal, safe, failed, violations);
     }
 
     /// @param ages for each row, the WAL's clock at its last stored copy

@@ -8,11 +8,11 @@ import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.EpochNotice;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.HandoffConfig.Compression;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.Batch;
@@ -59,7 +59,7 @@ class StorageInsideTest {
                     Node node = new Node(home, storage.inside(_ -> true, compression))) {
                 for (int i = 1; i <= 20; i++) {
                     // The row `again` is a duplicate in all batches but the first, so the others are sealed again.
-                    node.log.append(TestBatches.named(i, ACME, "row " + i, "again"));
+                    node.wal.append(TestBatches.named(i, ACME, "row " + i, "again"));
                 }
 
                 node.handOver();
@@ -67,8 +67,8 @@ class StorageInsideTest {
                 assertThat(storage.number("select count(distinct body) from logs")).isEqualTo(21);
                 storage.convertAll();
                 assertThat(storage.number("select count(*) from logs")).isEqualTo(21);
-                assertThat(EpochNotice.ask(storage.inside(_ -> true, compression), FollowedLog.NODE, LIMIT))
-                        .hasValue(node.log.epoch());
+                assertThat(EpochNotice.ask(storage.inside(_ -> true, compression), FollowedWal.NODE, LIMIT))
+                        .hasValue(node.wal.epoch());
             }
         }
     }
@@ -79,14 +79,14 @@ class StorageInsideTest {
                 Node node = new Node(
                         dir,
                         storage.inside(origin -> origin.equals(TestBatches.origin(1)), Compression.LZ4))) {
-            node.log.append(mislabelled(1));
-            node.log.append(mislabelled(2));
-            node.log.append(TestBatches.named(3, ACME, "c"));
+            node.wal.append(mislabelled(1));
+            node.wal.append(mislabelled(2));
+            node.wal.append(TestBatches.named(3, ACME, "c"));
 
             node.handOver();
 
             assertThat(storage.number("select count(*) from logs")).isEqualTo(2);
-            assertThat(node.letters.all()).extracting(BatchLetter::batch).containsExactly(node.log.ids().get(1));
+            assertThat(node.letters.all()).extracting(BatchLetter::batch).containsExactly(node.wal.ids().get(1));
             assertThat(node.letters.all().getFirst().reason()).contains("is not of tenant acme");
         }
     }
@@ -95,8 +95,8 @@ class StorageInsideTest {
     @Test
     void aBatchThatIsSentAgainFromAFileIsChecked() throws Exception {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir));
-                Redelivery delivery =
-                        new Redelivery(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
+                Resender delivery =
+                        new Resender(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
             List<String> refusals = new ArrayList<>();
             delivery.listen(_ -> {}, refusals::add);
             Optional<Origin> origin = Optional.of(new Origin(TestBatches.origin(1), 0));
@@ -116,14 +116,14 @@ class StorageInsideTest {
     void aBatchArrivesAfterALongRest() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")));
-                FollowedLog log = new FollowedLog(dir, clocks);
-                Node node = new Node(dir, log, storage.inside(_ -> true, Compression.LZ4), clocks)) {
+                FollowedWal wal = new FollowedWal(dir, clocks);
+                Node node = new Node(dir, wal, storage.inside(_ -> true, Compression.LZ4), clocks)) {
             for (int i = 1; i <= 3; i++) {
-                log.append(TestBatches.named(i, ACME, "row " + i));
+                wal.append(TestBatches.named(i, ACME, "row " + i));
                 await().pollInterval(Duration.ofMillis(5)).atMost(LIMIT).until(() -> {
                     clocks.advanceMillis(1);
                     node.handoff.step();
-                    return node.handoff.storedBytes() >= log.endBytes();
+                    return node.handoff.storedBytes() >= wal.endBytes();
                 });
                 clocks.advanceMillis(Duration.ofMinutes(2).toMillis());
                 node.handoff.step();
@@ -138,7 +138,7 @@ class StorageInsideTest {
     void aStopWaitsForNothingWhenTheHandoffIsClosed() throws Exception {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")))) {
             try (Node node = new Node(dir, storage.inside(_ -> true, Compression.LZ4))) {
-                node.log.append(TestBatches.named(1, ACME, "a"));
+                node.wal.append(TestBatches.named(1, ACME, "a"));
                 node.handOver();
             }
             long began = System.nanoTime();
@@ -153,22 +153,22 @@ class StorageInsideTest {
     @Test
     void aBatchThatAStoppedStorageDidNotAcknowledgeIsSentAgain() throws Exception {
         StorageConfig config = RunningStorage.config(dir.resolve("storage"));
-        try (FollowedLog log = new FollowedLog(dir, RunningStorage.CLOCKS)) {
+        try (FollowedWal wal = new FollowedWal(dir, RunningStorage.CLOCKS)) {
             try (RunningStorage storage = RunningStorage.start(config);
                     Node node = new Node(
-                            dir, log, storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
-                log.append(TestBatches.named(1, ACME, "a"));
+                            dir, wal, storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
+                wal.append(TestBatches.named(1, ACME, "a"));
                 node.handOver();
                 storage.node.stop(Duration.ofMillis(100));
-                log.append(TestBatches.named(2, ACME, "b"));
+                wal.append(TestBatches.named(2, ACME, "b"));
                 for (int i = 0; i < 100; i++) {
                     node.handoff.step();
                 }
-                assertThat(node.handoff.storedBytes()).isLessThan(log.endBytes());
+                assertThat(node.handoff.storedBytes()).isLessThan(wal.endBytes());
             }
             try (RunningStorage storage = RunningStorage.start(config);
                     Node node = new Node(
-                            dir, log, storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
+                            dir, wal, storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
                 node.handOver();
 
                 assertThat(storage.number("select count(*) from logs")).isEqualTo(2);
@@ -178,33 +178,33 @@ class StorageInsideTest {
 
     /// The WAL of an ingest node and its handoff, which the test steps.
     private static final class Node implements AutoCloseable {
-        private final FollowedLog log;
+        private final FollowedWal wal;
         private final boolean ownsLog;
         private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         private final BatchLetters letters;
         private final Handoff handoff;
 
         Node(Path home, HandoffConfig config) throws Exception {
-            this(home, new FollowedLog(home, RunningStorage.CLOCKS), true, config, RunningStorage.CLOCKS);
+            this(home, new FollowedWal(home, RunningStorage.CLOCKS), true, config, RunningStorage.CLOCKS);
         }
 
-        Node(Path home, FollowedLog log, HandoffConfig config, Clocks clocks) throws Exception {
-            this(home, log, false, config, clocks);
+        Node(Path home, FollowedWal wal, HandoffConfig config, Clocks clocks) throws Exception {
+            this(home, wal, false, config, clocks);
         }
 
-        private Node(Path home, FollowedLog log, boolean ownsLog, HandoffConfig config, Clocks clocks)
+        private Node(Path home, FollowedWal wal, boolean ownsLog, HandoffConfig config, Clocks clocks)
                 throws Exception {
-            this.log = log;
+            this.wal = wal;
             this.ownsLog = ownsLog;
             letters = new BatchLetters(new FileDisk(), home.resolve("deadletter"), 1 << 20, telemetry);
             handoff = new Handoff(
                     config,
-                    log.follower("handoff", true),
+                    wal.follower("handoff", true),
                     _ -> true,
                     letters,
                     Runnable::run,
-                    FollowedLog.NODE,
-                    log.epoch(),
+                    FollowedWal.NODE,
+                    wal.epoch(),
                     clocks,
                     new Random(3),
                     telemetry);
@@ -213,7 +213,7 @@ class StorageInsideTest {
         void handOver() {
             await().pollInterval(Duration.ofMillis(5)).atMost(LIMIT).until(() -> {
                 handoff.step();
-                return handoff.storedBytes() >= log.endBytes();
+                return handoff.storedBytes() >= wal.endBytes();
             });
         }
 
@@ -221,7 +221,7 @@ class StorageInsideTest {
         public void close() throws Exception {
             handoff.close();
             if (ownsLog) {
-                log.close();
+                wal.close();
             }
         }
     }

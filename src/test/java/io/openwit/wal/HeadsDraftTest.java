@@ -41,7 +41,7 @@ class HeadsDraftTest {
             return super.openForReading(path);
         }
     };
-    private Wal log;
+    private Wal wal;
 
     @AfterEach
     void letGo() throws IOException {
@@ -51,19 +51,19 @@ class HeadsDraftTest {
     private void open() throws IOException {
         WalConfig config = new WalConfig(
                 dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
-        log = Wal.open(config, disk, clocks, new Random(42), telemetry, () -> 0);
+        wal = Wal.open(config, disk, clocks, new Random(42), telemetry, () -> 0);
     }
 
     private void append(Wal.Entry... entries) throws IOException {
         clocks.pass(1_000_000);
-        log.append(log.stamp(), List.of(entries));
-        log.force();
+        wal.append(wal.stamp(), List.of(entries));
+        wal.force();
     }
 
     /// Appends groups of small batches, with and without duplicates, until the next segment begins.
     private void fillSegment() throws IOException {
-        int segments = log.segments().oldestFirst().size();
-        for (int i = 0; log.segments().oldestFirst().size() == segments; i++) {
+        int segments = wal.segments().oldestFirst().size();
+        for (int i = 0; wal.segments().oldestFirst().size() == segments; i++) {
             Batch some = TestBatches.of("a" + i, "b" + i, "c" + i);
             append(
                     new Wal.Entry(some.header(), new long[] {0b010}, 1, some.rows()),
@@ -73,14 +73,14 @@ class HeadsDraftTest {
     }
 
     private Segment segment(long number) {
-        return log.segments().oldestFirst().stream()
+        return wal.segments().oldestFirst().stream()
                 .filter(segment -> segment.number() == number)
                 .findFirst()
                 .orElseThrow();
     }
 
     private void writeHeads(long number) throws IOException {
-        HeadsFile.write(disk, dir, segment(number), log.segments().quarantine());
+        HeadsFile.write(disk, dir, segment(number), wal.segments().quarantine());
     }
 
     /// Writes the heads file twice. The draft can be used once, so the second file is written from the segment.
@@ -122,13 +122,13 @@ class HeadsDraftTest {
     }
 
     @Test
-    void copiesAndSealsStandInItAsInTheSegment() throws IOException {
+    void copiesAndEndMarksStandInItAsInTheSegment() throws IOException {
         open();
         append(TestBatches.entry(TestBatches.of("copied")), TestBatches.entry(TestBatches.of("copied too")));
         files.crash();
         open();
-        append(TestBatches.entry(TestBatches.of("before the seal")));
-        log.seal(log.stamp());
+        append(TestBatches.entry(TestBatches.of("before the end mark")));
+        wal.markEnd(wal.stamp());
         fillSegment();
 
         assertThatBothAreEqual(2);

@@ -70,17 +70,17 @@ class WalFormatTest {
         ManualClocks clocks = new ManualClocks();
         WalConfig config =
                 new WalConfig(dir, new NodeId("n1"), 64 << 10, 128 << 10, 0, true, Duration.ofSeconds(300));
-        Wal log = Wal.open(
+        Wal wal = Wal.open(
                 config, new FileDisk(), clocks, new Random(1), new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         clocks.pass(1_000_000);
-        log.append(log.stamp(), List.of(new Wal.Entry(batch(1, 2), new long[0], 0, rows("rows 1, 2")),
+        wal.append(wal.stamp(), List.of(new Wal.Entry(batch(1, 2), new long[0], 0, rows("rows 1, 2")),
                 new Wal.Entry(batch(2, 3), new long[] {0b01}, 1, rows("rows 2, 3"))));
-        log.force();
+        wal.force();
         handoff.next();
         handoff.advance(new WalPosition(handoff.next().end().bytes()));
         handoff.commit();
-        log.close();
+        wal.close();
     }
 
     private static BatchHeader batch(int first, int second) {

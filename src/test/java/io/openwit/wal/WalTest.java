@@ -42,7 +42,7 @@ class WalTest {
     private final FaultDisk disk = new FaultDisk();
     private final Random random = new Random(42);
     private Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private Wal log;
+    private Wal wal;
 
     @AfterEach
     void letGo() throws IOException {
@@ -59,8 +59,8 @@ class WalTest {
 
     private Wal open(WalConfig config) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        log = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
-        return log;
+        wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
+        return wal;
     }
 
     private void append(Batch... batches) throws IOException {
@@ -69,8 +69,8 @@ class WalTest {
 
     private void append(List<Wal.Entry> entries) throws IOException {
         clocks.pass(1_000_000);
-        log.append(log.stamp(), entries);
-        log.force();
+        wal.append(wal.stamp(), entries);
+        wal.force();
     }
 
     private void crash() throws IOException {
@@ -98,7 +98,7 @@ class WalTest {
     }
 
     private void keepHouse() {
-        while (log.keeper().step()) {
+        while (wal.keeper().step()) {
             // repeat until nothing is left to do
         }
     }
@@ -126,10 +126,10 @@ class WalTest {
                 new Wal.Entry(first.header(), new long[] {0b010}, 1, first.rows()),
                 TestBatches.entry(TestBatches.of("d"))));
 
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         Frame frame = requireNonNull(follower.next());
 
-        assertThat(frame.id()).hasToString("n1-" + String.format("%08x", log.incarnation()) + "-1-1");
+        assertThat(frame.id()).hasToString("n1-" + String.format("%08x", wal.incarnation()) + "-1-1");
         assertThat(frame.header().encoded()).isEqualTo(first.header().encoded());
         assertThat(frame.rows()).isEqualTo(first.rows());
         assertThat(frame.duplicates()).isEqualTo(1);
@@ -148,7 +148,7 @@ class WalTest {
     void aMistakeWhileABatchIsReadPassesOverNone() throws IOException {
         open();
         append(TestBatches.of("a"), TestBatches.of("b"));
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
 
         assertThatThrownBy(() -> follower.next(_ -> {
             throw new IllegalStateException("played");
@@ -164,7 +164,7 @@ class WalTest {
         Batch batch = TestBatches.of("a", "b");
         append(List.of(new Wal.Entry(batch.header(), new long[] {0b11}, 2, batch.rows())));
 
-        Frame frame = log.follower("handoff", true).next();
+        Frame frame = wal.follower("handoff", true).next();
 
         assertThat(frame.headerOnly()).isTrue();
         assertThat(frame.rows().remaining()).isZero();
@@ -176,19 +176,19 @@ class WalTest {
     @Test
     void nothingIsReadBeforeItIsForced() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
-        log.append(log.stamp(), List.of(TestBatches.entry(TestBatches.of("a"))));
+        Follower follower = wal.follower("handoff", true);
+        wal.append(wal.stamp(), List.of(TestBatches.entry(TestBatches.of("a"))));
 
         assertThat(follower.next()).isNull();
 
-        log.force();
+        wal.force();
         assertThat(text(follower.next())).isEqualTo("a");
     }
 
     @Test
     void aFollowerGoesOverSegmentsAndFindsRowsOfAnyOfThem() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -205,7 +205,7 @@ class WalTest {
     @Test
     void aFollowerCanBeRewoundToAnyFrame() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         for (int i = 0; i < 30; i++) {
             append(TestBatches.ofBytes("a" + i, 20_000), TestBatches.of("b" + i));
         }
@@ -225,11 +225,11 @@ class WalTest {
     void aBatchAsLargeAsASegmentAllowsFits() throws IOException {
         open();
         int header = TestBatches.of("x").header().encodedBytes();
-        int bytes = (int) log.maxFrameBytes() - FrameHead.FIXED_BYTES - 8 - header;
+        int bytes = (int) wal.maxFrameBytes() - FrameHead.FIXED_BYTES - 8 - header;
         append(TestBatches.ofBytes("x", bytes));
         append(TestBatches.ofBytes("y", bytes));
 
-        assertThat(all(log.follower("handoff", true))).hasSize(2);
+        assertThat(all(wal.follower("handoff", true))).hasSize(2);
         assertThat(Files.size(file(2))).isEqualTo(SEGMENT_BYTES);
     }
 
@@ -238,43 +238,43 @@ class WalTest {
     @Test
     void aRestartReplaysFromTheFollowersPosition() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         append(TestBatches.of("b"), TestBatches.of("c"));
         follower.next();
         follower.advance(follower.next().end());
         follower.commit();
         follower.next();
-        log.close();
+        wal.close();
 
         open();
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("c");
-        assertThat(texts(log.follower("archive", true))).containsExactly("a", "b", "c");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("c");
+        assertThat(texts(wal.follower("archive", true))).containsExactly("a", "b", "c");
     }
 
     @Test
     void aFrameAdvancedPastButNotCommittedIsReplayedAfterACrash() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         crash();
 
         open();
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a");
     }
 
     @Test
     void theEpochRisesWithEveryStartAndAboveTheFloor() throws IOException {
         open().close();
         assertThat(open().epoch()).isEqualTo(2);
-        log.close();
+        wal.close();
 
-        log = Wal.open(config(), disk, clocks, random, telemetry, () -> 40);
-        assertThat(log.epoch()).isEqualTo(41);
-        log.close();
+        wal = Wal.open(config(), disk, clocks, random, telemetry, () -> 40);
+        assertThat(wal.epoch()).isEqualTo(41);
+        wal.close();
 
         assertThat(open().epoch()).isEqualTo(42);
     }
@@ -292,12 +292,12 @@ class WalTest {
         open();
         append(TestBatches.of("a"));
         append(TestBatches.of("b"));
-        String id = all(log.follower("archive", true)).get(1).id().toString();
+        String id = all(wal.follower("archive", true)).get(1).id().toString();
         crash();
 
         open();
 
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         assertThat(texts(follower)).containsExactly("a", "b");
         assertThat(new WalVerifier(disk, dir).verify().segments().getLast().copies()).isEqualTo(1);
 
@@ -305,7 +305,7 @@ class WalTest {
         crash();
         damage(file(1), lastGroupOf(file(1)) + GroupHeader.BYTES + 20);
         open();
-        List<Frame> frames = all(log.follower("handoff", true));
+        List<Frame> frames = all(wal.follower("handoff", true));
         assertThat(frames).hasSize(2);
         assertThat(frames.get(1).id()).hasToString(id);
         assertThat(text(frames.get(1))).isEqualTo("b");
@@ -321,7 +321,7 @@ class WalTest {
         crash();
         damage(file(1), lastGroupOf(file(1)) + GroupHeader.BYTES + 20);
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         Frame copy = follower.next();
         assertThat(text(copy)).isEqualTo("a");
 
@@ -336,7 +336,7 @@ class WalTest {
     void aCopyIsFoundBehindAStartThatWroteNone() throws IOException {
         open();
         append(TestBatches.of("a"), TestBatches.of("b"), TestBatches.of("c"));
-        long endOfSecond = all(log.follower("archive", true)).get(1).end().bytes();
+        long endOfSecond = all(wal.follower("archive", true)).get(1).end().bytes();
         crash();
         disk.failWrites(Segment.fileName(2)::equals);
         assertThatThrownBy(this::open).isInstanceOf(IOException.class);
@@ -348,7 +348,7 @@ class WalTest {
 
         open();
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a", "b", "c");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a", "b", "c");
     }
 
     private long lastGroupOf(Path file) throws IOException {
@@ -370,7 +370,7 @@ class WalTest {
     @Test
     void aFollowerThatCommittedAFrameIsNotGivenItsCopyAfterACrash() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         follower.commit();
@@ -378,7 +378,7 @@ class WalTest {
 
         open();
 
-        assertThat(all(log.follower("handoff", true))).isEmpty();
+        assertThat(all(wal.follower("handoff", true))).isEmpty();
     }
 
     @Test
@@ -390,20 +390,20 @@ class WalTest {
             open();
         }
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a");
-        assertThat(log.epoch()).isEqualTo(4);
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a");
+        assertThat(wal.epoch()).isEqualTo(4);
     }
 
     @Test
-    void aSealedLogCopiesNothing() throws IOException {
+    void aWalWithAnEndMarkCopiesNothing() throws IOException {
         open();
         append(TestBatches.of("a"));
-        log.close();
+        wal.close();
 
         open();
 
         assertThat(new WalVerifier(disk, dir).verify().segments().getLast().batches()).isZero();
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a");
     }
 
     @Test
@@ -412,15 +412,15 @@ class WalTest {
         append(TestBatches.of("a"));
         clocks.passSeconds(10);
         append(TestBatches.of("b"));
-        List<Frame> before = all(log.follower("x", true));
-        log.close();
+        List<Frame> before = all(wal.follower("x", true));
+        wal.close();
         clocks.jump(-3_600_000_000_000L);
         clocks.passSeconds(600);
 
         open();
         append(TestBatches.of("c"));
 
-        Frame last = all(log.follower("y", true)).getLast();
+        Frame last = all(wal.follower("y", true)).getLast();
         assertThat(last.arrivalNanos()).isGreaterThan(before.getLast().arrivalNanos());
         assertThat(last.logAgeNanos() - before.getLast().logAgeNanos()).isBetween(0L, 1_000_000_000L);
     }
@@ -435,16 +435,16 @@ class WalTest {
         assertThat(telemetry.alarms().standing()).containsOnlyKeys("clock-jumped");
 
         Files.createFile(dir.resolve("clock-is-right"));
-        log.keeper().step();
+        wal.keeper().step();
         append(TestBatches.of("now"));
 
-        assertThat(all(log.follower("x", true)).getLast().arrivalNanos()).isEqualTo(clocks.wallNanos());
+        assertThat(all(wal.follower("x", true)).getLast().arrivalNanos()).isEqualTo(clocks.wallNanos());
         assertThat(dir.resolve("clock-is-right")).doesNotExist();
         assertThat(telemetry.alarms().standing()).isEmpty();
         crash();
         open();
         append(TestBatches.of("after a restart"));
-        assertThat(all(log.follower("y", true)).getLast().arrivalNanos()).isEqualTo(clocks.wallNanos());
+        assertThat(all(wal.follower("y", true)).getLast().arrivalNanos()).isEqualTo(clocks.wallNanos());
     }
 
     // --- torn and corrupt
@@ -476,7 +476,7 @@ class WalTest {
 
             open();
 
-            Follower follower = log.follower("handoff", true);
+            Follower follower = wal.follower("handoff", true);
             assertThat(texts(follower)).as("cut at %d", cut).containsExactly("a", "b");
             if (cut > from + 8) {
                 assertThat(telemetry.metrics().walTailBytesDiscarded.get()).as("cut at %d", cut).isPositive();
@@ -499,20 +499,20 @@ class WalTest {
         open();
         append(TestBatches.ofBytes("a", 9_000));
         append(TestBatches.of("b"));
-        log.close();
+        wal.close();
         open();
-        log.close(); // a start reads only the last segment
+        wal.close(); // a start reads only the last segment
         damage(file(1), 4096 + 4_000);
 
         open();
 
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         Frame first = requireNonNull(handoff.next(frame -> frame.position().bytes() > 8192));
         assertThat(first.position().bytes()).isLessThan(8192);
         assertThatThrownBy(first::rows).isInstanceOf(IOException.class);
         assertThat(text(requireNonNull(handoff.next(_ -> true)))).isEqualTo("b");
         assertThat(telemetry.alarms().standing()).isEmpty();
-        assertThat(texts(log.follower("archive", true))).containsExactly("b");
+        assertThat(texts(wal.follower("archive", true))).containsExactly("b");
         assertThat(telemetry.alarms().standing()).containsKey("wal-damaged");
     }
 
@@ -526,17 +526,17 @@ class WalTest {
             append(TestBatches.of("a"));
             append(TestBatches.ofBytes("b", 9_000));
             append(TestBatches.of("c"));
-            log.close();
+            wal.close();
             long second = 4096 + 4096;
             damage(file(1), second + place);
 
             open();
 
-            assertThat(texts(log.follower("handoff", true))).as("flipped at %d", place).containsExactly("a", "c");
+            assertThat(texts(wal.follower("handoff", true))).as("flipped at %d", place).containsExactly("a", "c");
             assertThat(telemetry.metrics().walCorruptGroups.get()).isEqualTo(1);
             assertThat(telemetry.alarms().standing()).containsKey("wal-damaged");
             assertThat(files()).anyMatch(file -> file.getFileName().toString().matches("damage-\\d+-\\d+\\.txt"));
-            assertThat(texts(log.follower("archive", true))).containsExactly("a", "c");
+            assertThat(texts(wal.follower("archive", true))).containsExactly("a", "c");
             assertThat(telemetry.metrics().walCorruptGroups.get()).isEqualTo(1);
             crash();
         }
@@ -555,7 +555,7 @@ class WalTest {
 
         assertThat(telemetry.metrics().walCorruptGroups.get()).isEqualTo(1);
         assertThat(telemetry.metrics().walTailBytesDiscarded.get()).isZero();
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a", "c");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a", "c");
     }
 
     @Test
@@ -564,11 +564,11 @@ class WalTest {
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        log.close();
+        wal.close();
         Files.delete(file(2));
 
         open();
-        List<Frame> frames = all(log.follower("handoff", true));
+        List<Frame> frames = all(wal.follower("handoff", true));
 
         assertThat(frames).hasSize(12 - 4);
         assertThat(telemetry.alarms().standing()).containsKey("wal-damaged");
@@ -579,14 +579,14 @@ class WalTest {
     @Test
     void aSegmentDeletedUnderARunningNodeIsAlarmed() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
         follower.next();
         Files.delete(file(2));
 
-        log.keeper().step();
+        wal.keeper().step();
 
         assertThat(telemetry.alarms().standing()).containsKey("wal-segment-missing");
         assertThat(all(follower)).hasSize(11 - 4);
@@ -596,16 +596,16 @@ class WalTest {
     @Test
     void theRoomOfADeletedSegmentIsGivenBack() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        while (log.keeper().step()) {
+        while (wal.keeper().step()) {
             // write the heads files of all closed segments
         }
         Files.delete(file(1));
         append(TestBatches.ofBytes("closes another", 200_000));
-        Segment withoutHeads = log.segments().oldestFirst().stream()
+        Segment withoutHeads = wal.segments().oldestFirst().stream()
                 .filter(segment -> !segment.hasHeads())
                 .findFirst()
                 .orElseThrow();
@@ -617,11 +617,11 @@ class WalTest {
         follower.advance(last.end());
         follower.commit();
 
-        while (log.keeper().step()) {
+        while (wal.keeper().step()) {
             // recycle all segments but the open one
         }
         clocks.passSeconds(1);
-        log.keeper().step(); // update the gauge
+        wal.keeper().step(); // update the gauge
 
         long there = 0;
         try (Stream<Path> files = Files.list(dir)) {
@@ -635,7 +635,7 @@ class WalTest {
     @Test
     void aDeletedSpareIsReplaced() throws IOException {
         open();
-        while (log.keeper().step()) {
+        while (wal.keeper().step()) {
             // make a spare
         }
         List<Path> spares;
@@ -651,7 +651,7 @@ class WalTest {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
 
-        assertThat(all(log.follower("handoff", true))).hasSize(12);
+        assertThat(all(wal.follower("handoff", true))).hasSize(12);
     }
 
     @Test
@@ -659,13 +659,13 @@ class WalTest {
         open();
         append(TestBatches.of("before"));
         Files.delete(file(1));
-        log.keeper().step();
+        wal.keeper().step();
         append(TestBatches.of("after"));
         crash();
 
         open();
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("after");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("after");
     }
 
     @Test
@@ -674,17 +674,17 @@ class WalTest {
         for (int i = 0; i < 6; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        long end = log.durable().bytes();
-        log.close();
+        long end = wal.durable().bytes();
+        wal.close();
         damage(file(2), 50);
 
         open();
         append(TestBatches.of("new"));
 
-        List<Frame> frames = all(log.follower("handoff", true));
+        List<Frame> frames = all(wal.follower("handoff", true));
         assertThat(frames).hasSize(5);
         assertThat(frames.getLast().position().bytes()).isGreaterThan(end);
-        assertThat(log.epoch()).isEqualTo(3);
+        assertThat(wal.epoch()).isEqualTo(3);
         assertThat(telemetry.alarms().standing()).containsKey("wal-damaged");
     }
 
@@ -694,14 +694,14 @@ class WalTest {
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        log.follower("handoff", true);
+        wal.follower("handoff", true);
         keepHouse();
-        log.close();
+        wal.close();
         Path heads = dir.resolve("000001.heads");
         damage(heads, 4096 + 200);
 
         open();
-        List<Frame> frames = all(log.follower("metastore", false));
+        List<Frame> frames = all(wal.follower("metastore", false));
 
         assertThat(frames).hasSize(8);
         assertThat(telemetry.metrics().walCorruptGroups.get()).isZero();
@@ -716,19 +716,19 @@ class WalTest {
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        log.follower("handoff", true);
+        wal.follower("handoff", true);
         keepHouse();
-        WalPosition last = new WalPosition(log.segments().oldestFirst().stream().toList().getLast().first());
+        WalPosition last = new WalPosition(wal.segments().oldestFirst().stream().toList().getLast().first());
 
-        Replayed all = Replayed.of(log, WalPosition.BEGINNING);
-        Replayed few = Replayed.of(log, last);
+        Replayed all = Replayed.of(wal, WalPosition.BEGINNING);
+        Replayed few = Replayed.of(wal, last);
         assertThat(all.frames).isEqualTo(12);
         assertThat(few.frames).isBetween(1, 11);
         assertThat(few.parts).isEqualTo(all.parts).hasSize(12);
 
         Path heads = dir.resolve("000001.heads");
         damage(heads, (int) Files.size(heads) - 3);
-        Replayed damaged = Replayed.of(log, last);
+        Replayed damaged = Replayed.of(wal, last);
         assertThat(damaged.frames).isGreaterThan(few.frames);
         assertThat(damaged.parts).isEqualTo(all.parts);
         assertThat(new WalVerifier(disk, dir).verify().damages()).singleElement().satisfies(
@@ -737,10 +737,10 @@ class WalTest {
 
     /// @param parts each with the age of the WAL at which it was appended
     private record Replayed(int frames, List<String> parts) {
-        static Replayed of(Wal log, WalPosition framesFrom) throws IOException {
+        static Replayed of(Wal wal, WalPosition framesFrom) throws IOException {
             int[] frames = new int[1];
             List<String> parts = new ArrayList<>();
-            new WalPast(log).replay(Long.MAX_VALUE, framesFrom, new WalPast.Listener() {
+            new WalPast(wal).replay(Long.MAX_VALUE, framesFrom, new WalPast.Listener() {
                 @Override
                 public void frame(Frame frame) {
                     frames[0]++;
@@ -779,14 +779,14 @@ class WalTest {
     @Test
     void headsThatAreLostWithTheirSegmentAreAlarmed() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
         handoff.advance(all(handoff).getLast().end());
         handoff.commit();
         keepHouse();
-        Follower metastore = log.follower("metastore", false);
+        Follower metastore = wal.follower("metastore", false);
         damage(dir.resolve("000001.heads"), 20);
 
         assertThat(all(metastore)).hasSize(8 - 4);
@@ -796,35 +796,35 @@ class WalTest {
     @Test
     void aDamagedPositionFileBeginsAtTheOldestSegment() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         follower.commit();
-        log.close();
+        wal.close();
         Files.write(dir.resolve("handoff.position"), new byte[8192]);
 
         open();
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a");
         assertThat(telemetry.alarms().standing()).containsKey("follower-position-damaged");
     }
 
     @Test
     void aLogThatIsShorterThanAFollowerGivesNoPositionTwice() throws IOException {
         open();
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
         for (int i = 0; i < 6; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
         follower.advance(all(follower).getLast().end());
         follower.commit();
-        log.close();
+        wal.close();
         Files.delete(file(2));
 
         open();
         append(TestBatches.of("new"));
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("new");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("new");
         assertThat(telemetry.alarms().standing()).containsKey("wal-end-missing");
     }
 
@@ -833,9 +833,9 @@ class WalTest {
     @Test
     void aSegmentIsRecycledOnlyBehindTheFollowersThatNeedItsRows() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
-        Follower archive = log.follower("archive", true);
-        log.follower("metastore", false);
+        Follower handoff = wal.follower("handoff", true);
+        Follower archive = wal.follower("archive", true);
+        wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -872,15 +872,15 @@ class WalTest {
     @Test
     void segmentsRecycledWhileAFollowerWasReleasedAreNotDamage() throws IOException {
         open();
-        Follower archive = log.follower("archive", true);
+        Follower archive = wal.follower("archive", true);
         append(TestBatches.ofBytes("archived", 60_000));
         archive.advance(all(archive).getLast().end());
         archive.commit();
         crash();
 
         open();
-        log.followers().release("archive");
-        Follower handoff = log.follower("handoff", true);
+        wal.followers().release("archive");
+        Follower handoff = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -895,7 +895,7 @@ class WalTest {
         crash();
 
         open();
-        List<BatchId> left = all(log.follower("archive", true)).stream().map(Frame::id).toList();
+        List<BatchId> left = all(wal.follower("archive", true)).stream().map(Frame::id).toList();
 
         assertThat(left).isNotEmpty().hasSizeLessThan(12).isEqualTo(ids.subList(ids.size() - left.size(), ids.size()));
         assertThat(telemetry.alarms().standing()).isEmpty();
@@ -904,7 +904,7 @@ class WalTest {
     @Test
     void headersOutliveTheirSegment() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -914,7 +914,7 @@ class WalTest {
         keepHouse();
         assertThat(file(1)).doesNotExist();
 
-        Follower metastore = log.follower("metastore", false);
+        Follower metastore = wal.follower("metastore", false);
         assertThat(requireNonNull(metastore.next()).header().encoded())
                 .isEqualTo(TestBatches.ofBytes("row 0", 60_000).header().encoded());
         metastore.rewind(frames.getFirst().position());
@@ -929,8 +929,8 @@ class WalTest {
     @Test
     void aFollowerWithoutRowsGoesOnWhenItsSegmentIsRecycledUnderIt() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
-        Follower metastore = log.follower("metastore", false);
+        Follower handoff = wal.follower("handoff", true);
+        Follower metastore = wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -955,8 +955,8 @@ class WalTest {
     @Test
     void headsAreDroppedBehindTheWindowAndTheMetastore() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
-        Follower metastore = log.follower("metastore", false);
+        Follower handoff = wal.follower("handoff", true);
+        Follower metastore = wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -979,7 +979,7 @@ class WalTest {
     @Test
     void everyByteOfAHeadsFileIsCounted() throws IOException {
         open();
-        log.follower("handoff", true);
+        wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -998,8 +998,8 @@ class WalTest {
     @Test
     void headsThatOnlyAFollowerWithoutRowsNeedsYieldWhereRoomIsShort() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
-        Follower metastore = log.follower("metastore", false); // never moves, because Postgres is away
+        Follower handoff = wal.follower("handoff", true);
+        Follower metastore = wal.follower("metastore", false); // never moves, because Postgres is away
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -1027,7 +1027,7 @@ class WalTest {
     @Test
     void aRecycledFileShowsNothingOfItsFormerLife() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         int appended = 0;
         for (int round = 0; round < 20; round++) {
             append(TestBatches.ofBytes("row " + appended++, 60_000));
@@ -1045,22 +1045,22 @@ class WalTest {
 
         assertThat(telemetry.metrics().walTailBytesDiscarded.get()).isZero();
         assertThat(telemetry.metrics().walCorruptGroups.get()).isZero();
-        assertThat(texts(log.follower("handoff", true))).containsExactly("last");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("last");
         assertThat(new WalVerifier(disk, dir).verify().damages()).isEmpty();
     }
 
     @Test
     void restartsOfAnIdleNodeDoNotPileUpSegments() throws IOException {
         open();
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         handoff.advance(handoff.next().end());
         handoff.commit();
         for (int i = 0; i < 20; i++) {
-            log.close();
+            wal.close();
             open();
-            handoff = log.follower("handoff", true);
-            log.follower("metastore", false);
+            handoff = wal.follower("handoff", true);
+            wal.follower("metastore", false);
             assertThat(handoff.next()).isNull();
             keepHouse();
         }
@@ -1073,21 +1073,21 @@ class WalTest {
     @Test
     void aFullLogRefusesAndGoesOnWhenAFollowerHasPassed() throws IOException {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 3 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300)));
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         int rows = 0;
-        while (log.whyNoRoom(60_000) == null) {
+        while (wal.whyNoRoom(60_000) == null) {
             append(TestBatches.ofBytes("row " + rows++, 60_000));
         }
         assertThat(rows).isBetween(9, 12);
         assertThatThrownBy(() -> append(TestBatches.ofBytes("one more", 60_000))).isInstanceOf(WalFullException.class);
-        assertThat(log.retryAfterNoRoom()).isPositive();
+        assertThat(wal.retryAfterNoRoom()).isPositive();
 
         List<Frame> frames = all(handoff);
         handoff.advance(frames.getLast().end());
         handoff.commit();
         keepHouse();
 
-        assertThat(log.whyNoRoom(60_000)).isNull();
+        assertThat(wal.whyNoRoom(60_000)).isNull();
         append(TestBatches.ofBytes("one more", 60_000));
         assertThat(frames).hasSize(rows);
         assertThat(all(handoff)).hasSize(1);
@@ -1104,10 +1104,10 @@ class WalTest {
         disk.fillUp(name -> false);
         append(TestBatches.of("c"));
 
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a", "c");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a", "c");
         crash();
         open();
-        assertThat(texts(log.follower("handoff", true))).containsExactly("a", "c");
+        assertThat(texts(wal.follower("handoff", true))).containsExactly("a", "c");
         assertThat(telemetry.metrics().walCorruptGroups.get()).isZero();
         assertThat(new WalVerifier(disk, dir).verify().damages()).isEmpty();
     }
@@ -1115,12 +1115,12 @@ class WalTest {
     @Test
     void aVolumeBelowItsReserveRefuses() throws IOException {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 1 << 20, true, Duration.ofSeconds(300)));
-        assertThat(log.whyNoRoom(100)).isNull();
+        assertThat(wal.whyNoRoom(100)).isNull();
 
         disk.usableBytes((1 << 20) - 1);
         clocks.passSeconds(1);
 
-        assertThat(log.whyNoRoom(100)).contains("reserve_bytes");
+        assertThat(wal.whyNoRoom(100)).contains("reserve_bytes");
     }
 
     @Test
@@ -1133,11 +1133,11 @@ class WalTest {
         int forces = disk.forces();
 
         assertThatThrownBy(() -> append(TestBatches.of("c"))).hasMessageContaining("after a failure");
-        log.close();
+        wal.close();
 
         assertThat(disk.forces()).as("a failed force is not repeated").isEqualTo(forces);
         open();
-        assertThat(texts(log.follower("handoff", true))).first().isEqualTo("a");
+        assertThat(texts(wal.follower("handoff", true))).first().isEqualTo("a");
     }
 
     @Test
@@ -1145,11 +1145,11 @@ class WalTest {
         open();
         append(TestBatches.of("a"));
         append(TestBatches.of("b"));
-        Follower follower = log.follower("handoff", true);
+        Follower follower = wal.follower("handoff", true);
 
         Thread.currentThread().interrupt();
         List<String> read = texts(follower);
-        follower.advance(log.durable());
+        follower.advance(wal.durable());
         follower.commit();
 
         assertThat(Thread.interrupted()).isTrue();
@@ -1164,7 +1164,7 @@ class WalTest {
                 .isInstanceOf(IOException.class)
                 .hasMessage("data directory " + dir.getParent() + " is in use by another process");
 
-        log.close();
+        wal.close();
         open();
     }
 
@@ -1203,7 +1203,7 @@ class WalTest {
         append(TestBatches.of("d"));
 
         WalVerifier.Report live = new WalVerifier(disk, dir).verify();
-        log.close();
+        wal.close();
         WalVerifier.Report closed = new WalVerifier(disk, dir).list();
 
         assertThat(live.whole()).isTrue();
@@ -1214,7 +1214,7 @@ class WalTest {
         assertThat(segment.rows()).isEqualTo(3);
         assertThat(segment.duplicates()).isEqualTo(1);
         assertThat(segment.groups()).isEqualTo(2);
-        assertThat(closed.segments().getFirst().groups()).as("two groups and the seal").isEqualTo(3);
+        assertThat(closed.segments().getFirst().groups()).as("two groups and the end mark").isEqualTo(3);
     }
 
     @Test
@@ -1223,7 +1223,7 @@ class WalTest {
         append(TestBatches.of("a"));
         append(TestBatches.ofBytes("b", 9_000));
         append(TestBatches.of("c"));
-        log.close();
+        wal.close();
         damage(file(1), 8192 + GroupHeader.BYTES + 2_000);
 
         WalVerifier.Report report = new WalVerifier(disk, dir).verify();
@@ -1242,10 +1242,10 @@ class WalTest {
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 59_000));
         }
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         handoff.advance(all(handoff).getLast().end());
         keepHouse();
-        log.close();
+        wal.close();
         long used = lastGroupOf(file(1)) + 59_000;
         for (long at = 0; at < used; at += at < 4096 ? 333 : 7_919) {
             // Skip the padding behind the groups, which no checksum covers: bytes 59,xxx of each slot of 61,440 bytes.

@@ -9,7 +9,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.TestBatches;
@@ -39,15 +39,15 @@ class CutConnectionTest {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir.resolve("storage"))).convert();
                 CutProxy proxy = new CutProxy(storage.node.port());
-                FollowedLog log = new FollowedLog(dir.resolve("data"), RunningStorage.CLOCKS)) {
+                FollowedWal wal = new FollowedWal(dir.resolve("data"), RunningStorage.CLOCKS)) {
             Handoff handoff = new Handoff(
                     HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port())),
-                    log.follower("handoff", true),
+                    wal.follower("handoff", true),
                     batch -> true,
                     new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),
                     Runnable::run,
-                    FollowedLog.NODE,
-                    log.epoch(),
+                    FollowedWal.NODE,
+                    wal.epoch(),
                     RunningStorage.CLOCKS,
                     random,
                     telemetry);
@@ -62,13 +62,13 @@ class CutConnectionTest {
                 int batches = 0;
                 for (int cut = 0; cut < CUTS; cut++) {
                     // Establishes a working connection first, so that there is one that can lose data.
-                    append(log, batches++);
-                    await().atMost(LIMIT).until(() -> handoff.storedBytes() >= log.endBytes());
+                    append(wal, batches++);
+                    await().atMost(LIMIT).until(() -> handoff.storedBytes() >= wal.endBytes());
                     Direction lost = random.nextBoolean() ? Direction.ANSWERS : Direction.DATA;
                     proxy.lose(lost);
                     int more = 1 + random.nextInt(5);
                     for (int i = 0; i < more; i++) {
-                        append(log, batches++);
+                        append(wal, batches++);
                     }
                     int sent = batches;
                     await().atMost(LIMIT).until(() -> lost == Direction.DATA
@@ -76,7 +76,7 @@ class CutConnectionTest {
                             : storage.number("select count(distinct batch_id) from logs") == sent);
                     proxy.endConnections();
                 }
-                await().atMost(LIMIT).until(() -> handoff.storedBytes() >= log.endBytes());
+                await().atMost(LIMIT).until(() -> handoff.storedBytes() >= wal.endBytes());
 
                 assertThat(storage.number("select count(*) from logs")).as("seed %s", seed).isEqualTo(2L * batches);
                 assertThat(storage.number("select count(distinct body) from logs")).as("seed %s", seed)
@@ -96,7 +96,7 @@ class CutConnectionTest {
         }
     }
 
-    private static void append(FollowedLog log, int batch) throws Exception {
-        log.append(TestBatches.logs(new TenantId("acme"), "a" + batch, "b" + batch));
+    private static void append(FollowedWal wal, int batch) throws Exception {
+        wal.append(TestBatches.logs(new TenantId("acme"), "a" + batch, "b" + batch));
     }
 }

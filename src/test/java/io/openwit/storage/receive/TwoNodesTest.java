@@ -8,10 +8,10 @@ import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
 import io.openwit.guards.Effort;
 import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.FollowedLog;
+import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redelivery;
+import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.handoff.UniqueRows;
@@ -181,22 +181,22 @@ class TwoNodesTest {
                 Node first = new Node("n1", storage);
                 Node second = new Node("n2", storage)) {
             // The second node does not know the row `a`, so its copy of the batch 2 is the whole one.
-            first.log.append(TestBatches.named(1, acme, "a", "b"));
+            first.wal.append(TestBatches.named(1, acme, "a", "b"));
             Batch resent = TestBatches.named(2, acme, "a", "c");
-            first.log.append(resent);
-            second.log.append(resent);
+            first.wal.append(resent);
+            second.wal.append(resent);
             second.handOver();
             first.handOver();
             assertThat(storage.number("select count(distinct body) from logs")).isEqualTo(3);
             assertThat(rows(storage)).isEqualTo(4);
 
             Batch last = TestBatches.named(3, acme, "d", "e");
-            first.log.append(last);
-            second.log.append(last);
+            first.wal.append(last);
+            second.wal.append(last);
             first.handOver();
             second.handOver();
-            first.log.append(TestBatches.named(4, acme, "f"));
-            second.log.append(TestBatches.named(5, acme, "g"));
+            first.wal.append(TestBatches.named(4, acme, "f"));
+            second.wal.append(TestBatches.named(5, acme, "g"));
             first.handOver();
             second.handOver();
 
@@ -267,7 +267,7 @@ class TwoNodesTest {
 
     /// The WAL of an ingest node and its handoff, which the test steps.
     private final class Node implements AutoCloseable {
-        final FollowedLog log;
+        final FollowedWal wal;
         private final Path home;
         private final String name;
         private @Nullable Handoff handoff;
@@ -279,7 +279,7 @@ class TwoNodesTest {
         Node(Path home, String name, RunningStorage storage) throws Exception {
             this.home = home;
             this.name = name;
-            log = new FollowedLog(home.resolve(name), new NodeId(name), RunningStorage.CLOCKS);
+            wal = new FollowedWal(home.resolve(name), new NodeId(name), RunningStorage.CLOCKS);
             connect(storage);
         }
 
@@ -289,7 +289,7 @@ class TwoNodesTest {
                 handoff.close();
             }
             Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-            Follower follower = log.follower("handoff", true);
+            Follower follower = wal.follower("handoff", true);
             handoff = new Handoff(
                     HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port())),
                     follower,
@@ -297,7 +297,7 @@ class TwoNodesTest {
                     new BatchLetters(new FileDisk(), home.resolve(name + "-deadletter"), 1 << 20, telemetry),
                     Runnable::run,
                     new NodeId(name),
-                    log.epoch(),
+                    wal.epoch(),
                     RunningStorage.CLOCKS,
                     new Random(3),
                     telemetry);
@@ -306,7 +306,7 @@ class TwoNodesTest {
         void handOver() {
             await().pollInterval(Duration.ofMillis(5)).atMost(LIMIT).until(() -> {
                 handoff.step();
-                return handoff.storedBytes() >= log.endBytes();
+                return handoff.storedBytes() >= wal.endBytes();
             });
         }
 
@@ -314,7 +314,7 @@ class TwoNodesTest {
         void appendShuffled(List<Batch> batches, Random random) throws IOException {
             Collections.shuffle(batches, random);
             for (Batch batch : batches) {
-                log.append(batch);
+                wal.append(batch);
             }
             batches.clear();
         }
@@ -322,9 +322,9 @@ class TwoNodesTest {
         /// Sends some of the batches, as a restore of a part of the archive does.
         void restore(RunningStorage storage, Random random) throws Exception {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port()));
-            try (Redelivery delivery = new Redelivery(config, RunningStorage.CLOCKS);
+            try (Resender delivery = new Resender(config, RunningStorage.CLOCKS);
                     UniqueRows unique = new UniqueRows()) {
-                Follower archive = log.reader();
+                Follower archive = wal.reader();
                 for (Frame frame = archive.next(); frame != null; frame = archive.next()) {
                     int rows = frame.header().rows() - frame.duplicates();
                     if (rows > 0 && random.nextBoolean()) {
@@ -340,7 +340,7 @@ class TwoNodesTest {
         @Override
         public void close() throws Exception {
             handoff.close();
-            log.close();
+            wal.close();
         }
     }
 }

@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 /// others go on.
 ///
 /// Owned by one thread, which waits in here, except for [#abort].
-public final class Redelivery implements AutoCloseable {
+public final class Resender implements AutoCloseable {
     private static final long LOOK_NANOS = 50_000_000L;
 
     private final HandoffConfig config;
@@ -61,7 +61,7 @@ public final class Redelivery implements AutoCloseable {
     private record Sent(BatchId id, Signal signal, List<PutMessage> messages, int bytes) {}
 
     /// @throws IOException the token file cannot be read
-    public Redelivery(HandoffConfig config, Clocks clocks) throws IOException {
+    public Resender(HandoffConfig config, Clocks clocks) throws IOException {
         this.config = config;
         this.clocks = clocks;
         sentRows = new SentRows(config.compression(), config.inside());

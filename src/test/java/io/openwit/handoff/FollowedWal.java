@@ -24,7 +24,7 @@ import java.util.Random;
 import java.util.Set;
 
 /// A real WAL that tests append to and follow. Rows that it has already are marked as duplicates.
-public final class FollowedLog implements AutoCloseable {
+public final class FollowedWal implements AutoCloseable {
     public static final NodeId NODE = new NodeId("n1");
 
     private final WalConfig config;
@@ -33,26 +33,26 @@ public final class FollowedLog implements AutoCloseable {
     private final Set<List<Long>> seen = new HashSet<>();
     private final Set<String> followers = new HashSet<>();
     private final List<BatchId> ids = new ArrayList<>();
-    private Wal log;
+    private Wal wal;
     private Follower observer;
     private long endBytes;
     private int readers;
 
     /// @param data the data directory
-    public FollowedLog(Path data, Clocks clocks) throws IOException {
+    public FollowedWal(Path data, Clocks clocks) throws IOException {
         this(data, NODE, clocks);
     }
 
-    public FollowedLog(Path data, NodeId node, Clocks clocks) throws IOException {
+    public FollowedWal(Path data, NodeId node, Clocks clocks) throws IOException {
         this.clocks = clocks;
         config = new WalConfig(data.resolve("wal"), node, 1 << 20, 64 << 20, 0, true, Duration.ofHours(1));
         open();
     }
 
     private void open() throws IOException {
-        log = Wal.open(
+        wal = Wal.open(
                 config, new FileDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
-        observer = log.follower("observer", false);
+        observer = wal.follower("observer", false);
     }
 
     /// Appends a batch and forces it.
@@ -64,10 +64,10 @@ public final class FollowedLog implements AutoCloseable {
                 duplicates.set(row);
             }
         }
-        log.append(
-                log.stamp(),
+        wal.append(
+                wal.stamp(),
                 List.of(new Wal.Entry(header, duplicates.toLongArray(), duplicates.cardinality(), batch.rows())));
-        log.force();
+        wal.force();
         Frame frame = observer.next();
         ids.add(frame.id());
         endBytes = frame.end().bytes();
@@ -81,25 +81,25 @@ public final class FollowedLog implements AutoCloseable {
         if (!followers.add(name)) {
             restart();
         }
-        return log.follower(name, needsRows);
+        return wal.follower(name, needsRows);
     }
 
     /// Stops the node and starts it again.
     public void restart() throws IOException {
-        log.close();
+        wal.close();
         open();
     }
 
     /// The destinations of a start with these endpoints.
     BatchDestinations destinations(Destination... endpoints) throws IOException {
-        return BatchDestinations.open(new FileDisk(), config.directory(), log, List.of(endpoints));
+        return BatchDestinations.open(new FileDisk(), config.directory(), wal, List.of(endpoints));
     }
 
     /// Lets the follower of an endpoint pass all batches, as if all had been answered.
     ///
     /// @return the batches that went to the endpoint
     List<BatchId> deliverAll(BatchDestinations destinations, Destination endpoint) throws IOException {
-        Follower follower = log.follower(endpoint.follower(), true);
+        Follower follower = wal.follower(endpoint.follower(), true);
         List<BatchId> delivered = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             if (destinations.goesTo(endpoint, frame)) {
@@ -118,7 +118,7 @@ public final class FollowedLog implements AutoCloseable {
     /// A new follower that begins with the first batch.
     public Follower reader() throws IOException {
         readers++;
-        return log.follower("reader-" + readers, true);
+        return wal.follower("reader-" + readers, true);
     }
 
     /// All batches of the WAL.
@@ -133,18 +133,18 @@ public final class FollowedLog implements AutoCloseable {
 
     /// Stops the node and deletes the position of the follower.
     public void forgetPosition(String name) throws IOException {
-        log.close();
+        wal.close();
         Files.delete(config.directory().resolve(name + ".position"));
         followers.remove(name);
         open();
     }
 
     public long epoch() {
-        return log.epoch();
+        return wal.epoch();
     }
 
     public int incarnation() {
-        return log.incarnation();
+        return wal.incarnation();
     }
 
     /// The end of the last batch.
@@ -159,6 +159,6 @@ public final class FollowedLog implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        log.close();
+        wal.close();
     }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Damages a whole WAL of three segments in one way at a time, and opens it twice. Each start must deliver everything
 /// that is not damaged, and report the damage.
-class DamagedLogTest {
+class DamagedWalTest {
     private static final long SEGMENT_BYTES = 64 << 10;
     private static final int BATCHES = 22;
     private static final int BLOCK = 4096;
@@ -51,7 +51,7 @@ class DamagedLogTest {
     private Path whole;
     private Path dir;
     private Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private Wal log;
+    private Wal wal;
 
     /// What one start delivers.
     private record Started(List<String> rows, int batchesByHeads) {}
@@ -73,18 +73,18 @@ class DamagedLogTest {
             Batch first = TestBatches.ofBytes("batch " + i, 1_000 + 150 * i);
             Batch second = TestBatches.ofBytes("batch " + (i + 1), 7_000);
             clocks.pass(1_000_000);
-            log.append(log.stamp(), List.of(TestBatches.entry(first), TestBatches.entry(second)));
-            log.force();
+            wal.append(wal.stamp(), List.of(TestBatches.entry(first), TestBatches.entry(second)));
+            wal.force();
             sent.add(name(first));
             sent.add(name(second));
         }
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         for (int i = 0; i < PASSED; i++) {
             handoff.advance(requireNonNull(handoff.next()).end());
         }
         handoff.commit();
-        log.append(log.stamp(), List.of(TestBatches.entry(TestBatches.of("last"))));
-        log.force();
+        wal.append(wal.stamp(), List.of(TestBatches.entry(TestBatches.of("last"))));
+        wal.force();
         sent.add(name(TestBatches.of("last")));
         disk.crash();
         assertThat(file(3)).exists();
@@ -100,7 +100,7 @@ class DamagedLogTest {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         WalConfig config = new WalConfig(
                 dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
-        log = open(config, new LostSectors(disk, dir, clocks), seed);
+        wal = open(config, new LostSectors(disk, dir, clocks), seed);
     }
 
     /// Tries again while the disk cannot be read, as a node does.
@@ -143,12 +143,12 @@ class DamagedLogTest {
     private Started start(int seed) throws IOException {
         open(seed);
         List<String> rows = new ArrayList<>();
-        Follower fresh = log.follower("fresh-" + seed, true);
+        Follower fresh = wal.follower("fresh-" + seed, true);
         for (Frame frame = fresh.next(); frame != null; frame = fresh.next()) {
             rows.add(name(frame));
         }
         int[] heads = new int[1];
-        new WalPast(log).replay(Long.MAX_VALUE, WalPosition.BEGINNING, new WalPast.Listener() {
+        new WalPast(wal).replay(Long.MAX_VALUE, WalPosition.BEGINNING, new WalPast.Listener() {
             @Override
             public void frame(Frame frame) {
                 heads[0]++;
@@ -159,7 +159,7 @@ class DamagedLogTest {
                 throw new AssertionError("all frames were asked for");
             }
         });
-        while (log.keeper().step()) {
+        while (wal.keeper().step()) {
             // until nothing is left to do
         }
         return new Started(rows, heads[0]);
@@ -354,7 +354,7 @@ class DamagedLogTest {
         });
 
         open(1);
-        Follower fresh = log.follower("fresh", true);
+        Follower fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
         clocks.pass(LostSectors.PATIENCE_NANOS - 1);
@@ -373,7 +373,7 @@ class DamagedLogTest {
     void aDiskThatComesBackHasLostNothing() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = log.follower("fresh", true);
+        Follower fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         disk.loseSectors(Segment.fileName(1), BLOCK, Long.MAX_VALUE, () -> {});
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
@@ -394,7 +394,7 @@ class DamagedLogTest {
     void eachUnreadableSectorGetsItsOwnGracePeriod() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = log.follower("fresh", true);
+        Follower fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         disk.loseSectors(Segment.fileName(1), 2 * BLOCK, 3 * BLOCK, () -> {});
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
@@ -403,7 +403,7 @@ class DamagedLogTest {
 
         // The cable is loose for a moment, so no sector can be read.
         disk.loseSectors(Segment.fileName(1), BLOCK, Long.MAX_VALUE, () -> {});
-        Follower another = log.follower("another", true);
+        Follower another = wal.follower("another", true);
         for (int tries = 0; tries < 3; tries++) {
             assertThatThrownBy(() -> follow(another, given)).isInstanceOf(UnreadableSectorException.class);
         }
@@ -419,8 +419,8 @@ class DamagedLogTest {
         open(1);
         List<Batch> three = List.of(
                 TestBatches.ofBytes("x", 12_000), TestBatches.ofBytes("y", 12_000), TestBatches.ofBytes("z", 12_000));
-        log.append(log.stamp(), three.stream().map(TestBatches::entry).toList());
-        log.force();
+        wal.append(wal.stamp(), three.stream().map(TestBatches::entry).toList());
+        wal.force();
         disk.crash();
         String last;
         try (Stream<Path> files = Files.list(dir)) {
@@ -435,7 +435,7 @@ class DamagedLogTest {
         List<String> given = new ArrayList<>();
         for (int tries = 0; tries < 10; tries++) {
             try {
-                follow(log.follower("fresh-" + tries, true), given);
+                follow(wal.follower("fresh-" + tries, true), given);
                 break;
             } catch (UnreadableSectorException e) {
                 given.clear();
@@ -457,7 +457,7 @@ class DamagedLogTest {
             List<String> given = new ArrayList<>();
             for (int tries = 0; tries < 10 && given.isEmpty(); tries++) {
                 try {
-                    follow(log.follower("fresh-" + tries, true), given);
+                    follow(wal.follower("fresh-" + tries, true), given);
                 } catch (UnreadableSectorException e) {
                     given.clear();
                 }
@@ -465,8 +465,8 @@ class DamagedLogTest {
             assertThat(given).as("from %d", from).doesNotContainAnyElementsOf(last.names())
                     .contains(before.names().getFirst());
             assertThat(telemetry.alarms().standing()).as("from %d", from).containsKey("wal-damaged");
-            assertThat(log.durable().bytes()).as("positions are not given again").isGreaterThan(
-                    log.segments().oldestFirst().stream().toList().get(2).first() + last.at());
+            assertThat(wal.durable().bytes()).as("positions are not given again").isGreaterThan(
+                    wal.segments().oldestFirst().stream().toList().get(2).first() + last.at());
             disk.crash();
             disk.findSectors();
         }
@@ -476,7 +476,7 @@ class DamagedLogTest {
     void aRewindThatFailsLeavesNothingOut() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = log.follower("fresh", true);
+        Follower fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         Frame first = requireNonNull(fresh.next());
         given.add(name(first));
@@ -502,7 +502,7 @@ class DamagedLogTest {
 
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower fresh = log.follower("fresh-" + start, true);
+            Follower fresh = wal.follower("fresh-" + start, true);
             List<String> given = new ArrayList<>();
             // The second start does not read the damaged segment itself, so the follower waits for the lost sector.
             for (int tries = 0; tries < 10 && given.size() < rest.size(); tries++) {
@@ -594,7 +594,7 @@ class DamagedLogTest {
         });
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower handoff = log.follower("handoff", true);
+            Follower handoff = wal.follower("handoff", true);
             List<String> rows = new ArrayList<>();
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 rows.add(name(frame));
@@ -635,24 +635,24 @@ class DamagedLogTest {
     void aSegmentThatWasRecycledIsNotMissed() throws IOException {
         dir = whole;
         open(3);
-        Follower handoff = log.follower("handoff", true);
+        Follower handoff = wal.follower("handoff", true);
         for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
             handoff.advance(frame.end());
         }
         handoff.commit();
-        log.close();
+        wal.close();
         disk.crash();
         // Starts without new batches: the old segments are recycled, but the position stays at the end of the last
         // batch.
         for (int start = 4; start < 9; start++) {
             open(start);
-            log.follower("handoff", true).next();
-            while (log.keeper().step()) {
+            wal.follower("handoff", true).next();
+            while (wal.keeper().step()) {
                 // until nothing is left to do
             }
             assertThat(telemetry.alarms().standing()).as("start %d", start).doesNotContainKey("wal-damaged");
             assertThat(verify().damages()).as("start %d", start).isEmpty();
-            log.close();
+            wal.close();
             disk.crash();
         }
         assertThat(file(3)).doesNotExist();
@@ -663,7 +663,7 @@ class DamagedLogTest {
         harmed(folder -> {
             dir = folder;
             open(9);
-            Follower handoff = log.follower("handoff", true);
+            Follower handoff = wal.follower("handoff", true);
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 handoff.advance(frame.end());
             }
@@ -677,13 +677,13 @@ class DamagedLogTest {
         });
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower handoff = log.follower("handoff", true);
+            Follower handoff = wal.follower("handoff", true);
             assertThat(handoff.next()).isNull();
             if (start == 1) {
                 assertThat(telemetry.alarms().standing()).containsKey("wal-end-missing");
             }
-            log.append(log.stamp(), List.of(TestBatches.entry(TestBatches.of("new " + start))));
-            log.force();
+            wal.append(wal.stamp(), List.of(TestBatches.entry(TestBatches.of("new " + start))));
+            wal.force();
             Frame frame = requireNonNull(handoff.next());
             assertThat(name(frame)).isEqualTo(name(TestBatches.of("new " + start)));
             handoff.advance(frame.end());
@@ -704,8 +704,8 @@ class DamagedLogTest {
                 Started started = start(start);
                 assertThat(known).as("no wrong byte, seed %d", seed).containsAll(started.rows());
                 assertThat(started.rows()).as("nothing twice, seed %d", seed).doesNotHaveDuplicates();
-                log.append(log.stamp(), List.of(TestBatches.entry(TestBatches.of("new"))));
-                log.force();
+                wal.append(wal.stamp(), List.of(TestBatches.entry(TestBatches.of("new"))));
+                wal.force();
                 known.add(name(TestBatches.of("new")));
                 disk.crash();
             }
@@ -781,7 +781,7 @@ class DamagedLogTest {
             harmed(folder -> Files.write(folder.resolve("handoff.position"), content));
             for (int start = 1; start <= 2; start++) {
                 open(start);
-                Follower handoff = log.follower("handoff", true);
+                Follower handoff = wal.follower("handoff", true);
                 List<String> rows = new ArrayList<>();
                 for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                     rows.add(name(frame));
@@ -806,7 +806,7 @@ class DamagedLogTest {
             int at = slot * 4096 + 16;
             harmed(folder -> flip(folder.resolve("handoff.position"), at));
             open(slot);
-            Follower handoff = log.follower("handoff", true);
+            Follower handoff = wal.follower("handoff", true);
             List<String> rows = new ArrayList<>();
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 rows.add(name(frame));
