@@ -38,6 +38,11 @@ public final class Fencing {
         ended = why;
     }
 
+    /// Whether another process has replaced this one.
+    public boolean hasEnded() {
+        return ended != null;
+    }
+
     /// Why no batch may be accepted; null if one may.
     public @Nullable String whyNot() {
         String why = ended;

@@ -337,7 +337,8 @@ final class IngestComponent {
     /// threads and seals the WAL.
     void stop() throws IOException {
         node.stopAdmission();
-        if (hasReplaced) {
+        // Storage and Postgres refuse a process that was replaced, so its followers never catch up.
+        if (hasReplaced && !node.fencing().hasEnded()) {
             awaitFollowers();
         }
         Loops loops = wiring.loops();
@@ -347,7 +348,7 @@ final class IngestComponent {
                 & loops.stop("wal-keeper", limit) & loops.stop("wal-watch", limit) & loops.stop("wal-writer", limit);
         if (!ended) {
             // Files that a thread still uses must not be closed. The next start recovers the WAL as after a crash.
-            LOG.warning("the WAL is not sealed, because a thread did not end");
+            LOG.warning("the WAL gets no end mark, because a thread did not end");
             return;
         }
         handoff.close();
