@@ -18,6 +18,7 @@ import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,7 @@ public final class ClusterRoutes implements Stepper {
     public interface Connection {
         BatchConsumer consumer();
 
-        /// Whether the node does not answer the requests of this gateway.
+        /// Whether the node does not answer the requests of this gateway. Thread-safe, and asked for each batch.
         boolean isFailing();
 
         /// Empty until the node has told the key.
@@ -93,7 +94,7 @@ public final class ClusterRoutes implements Stepper {
     @Override
     public boolean step() {
         ClusterView view = cluster.get();
-        connect(view);
+        List<Connection> lost = connect(view);
         disconnect(view);
         if (key == null) {
             links.values().stream()
@@ -108,6 +109,8 @@ public final class ClusterRoutes implements Stepper {
         Map<NodeId, Fitness> nodes = Routing.fitness(view, Routing.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
         Routing.table(nodes).ifPresent(table -> publish(table, nodes));
+        // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
+        lost.forEach(connection -> connection.abandon("the node does not answer gossip"));
         report(nodes);
         return false;
     }
@@ -118,7 +121,10 @@ public final class ClusterRoutes implements Stepper {
     }
 
     /// Connects to new nodes, and to those with another address than before.
-    private void connect(ClusterView view) {
+    ///
+    /// @return the connections to the nodes that gossip has lost since the last look
+    private List<Connection> connect(ClusterView view) {
+        List<Connection> lost = new ArrayList<>();
         for (Sighting sighting : view.members()) {
             Member member = sighting.member();
             Optional<HostPort> address = address(member);
@@ -128,8 +134,7 @@ public final class ClusterRoutes implements Stepper {
             Link known = links.get(member.node());
             if (known != null && known.address().equals(address.get())) {
                 if (known.alive() && !sighting.alive()) {
-                    // Clients wait for these answers. Another node can take the batches.
-                    known.connection().abandon("the node does not answer gossip");
+                    lost.add(known.connection());
                 }
                 links.put(member.node(),
                         new Link(known.address(), known.connection(), known.route(), sighting.alive()));
@@ -139,9 +144,10 @@ public final class ClusterRoutes implements Stepper {
                 known.connection().close();
             }
             Connection connection = connector.open(address.get(), member.node());
-            Route route = new Route(member.node().value(), connection.consumer());
+            Route route = new Route(member.node().value(), connection.consumer(), connection::isFailing);
             links.put(member.node(), new Link(address.get(), connection, route, sighting.alive()));
         }
+        return lost;
     }
 
     private static Optional<HostPort> address(Member member) {

@@ -6,6 +6,7 @@ import io.openwit.model.TenantId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 
 /// The ingest nodes that take new rows at one moment. Immutable.
 ///
@@ -33,8 +34,9 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
         return new Routes(table, routes, false);
     }
 
-    /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried or takes no
-    /// new rows. If all nodes have been tried, the choice begins again.
+    /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried, fails or
+    /// takes no new rows. If all nodes have been tried, the choice begins again. A failing node is chosen only if all
+    /// nodes fail.
     ///
     /// All batches of a tenant and signal from one lost node get the same stand-in, so that it recognises their
     /// repeats.
@@ -46,10 +48,8 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
         if (!haveStandIns) {
             return own;
         }
-        List<Route> left = nodes.stream().filter(node -> !tried.contains(node)).toList();
-        if (left.isEmpty()) {
-            left = nodes;
-        }
+        List<Route> working = preferring(nodes, node -> !node.failing().getAsBoolean());
+        List<Route> left = preferring(working, node -> !tried.contains(node));
         // By name, because a node that was started again may have another address.
         for (Route node : left) {
             if (node.name().equals(own.name())) {
@@ -58,5 +58,11 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
         }
         RoutingTable others = new RoutingTable(left.stream().map(Route::name).toList());
         return left.get(others.route(tenant, 31L * own.name().hashCode() + salt));
+    }
+
+    /// The nodes that are preferred, or all of them if none is.
+    private static List<Route> preferring(List<Route> nodes, Predicate<Route> isPreferred) {
+        List<Route> preferred = nodes.stream().filter(isPreferred).toList();
+        return preferred.isEmpty() ? nodes : preferred;
     }
 }

@@ -31,12 +31,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// A node of a cluster that does not answer a batch: because it hangs, or because its disk is slow.
+/// A node of a cluster that does not answer a batch: because it is dead, because it hangs, or because its disk is slow.
+/// The times are those of docs/cluster.md, "What happens when".
 class HangingNodeTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    /// By how much the clock is ahead.
+    private static final Duration TICK = Duration.ofMillis(10);
+
+    /// Only the test moves the clock.
     private final AtomicLong passedNanos = new AtomicLong();
 
     private final Clocks clocks = new Clocks() {
@@ -47,7 +50,7 @@ class HangingNodeTest {
 
         @Override
         public long monotonicNanos() {
-            return System.nanoTime() + passedNanos.get();
+            return passedNanos.get();
         }
     };
 
@@ -73,12 +76,16 @@ class HangingNodeTest {
         network = new CutProxy(server.port());
     }
 
-    private void connect(Duration helloTimeout) throws InterruptedException {
+    private void connect(Duration helloTimeout) {
         BulkClientConfig config = new BulkClientConfig(
-                "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2), Duration.ofMillis(10),
-                Duration.ofMillis(50), Optional.empty(), Optional.of(NODE));
+                "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
+                BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF, Optional.empty(),
+                Optional.of(NODE));
         client = new BulkClient(config, clocks, telemetry, threads, new Random(1), helloTimeout);
-        assertThat(client.awaitHello(LIMIT)).isTrue();
+        await().atMost(LIMIT).until(() -> {
+            passedNanos.addAndGet(BulkClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
+            return client.step();
+        });
     }
 
     @AfterEach
@@ -91,14 +98,22 @@ class HangingNodeTest {
     }
 
     @Test
+    void aKilledNodeIsLeftOutWithinASecond() {
+        connect(LIMIT);
+        server.close();
+        await().atMost(LIMIT).until(() -> !client.connected());
+
+        assertThat(timeUntilFailing()).isLessThanOrEqualTo(Duration.ofSeconds(1));
+    }
+
+    @Test
     void aNodeThatSaysNoHelloEitherIsLeftOutAndItsBatchesCanGoElsewhere() throws Exception {
         connect(Duration.ofMillis(200));
         Future<Outcome> answer = send();
         network.lose(CutProxy.Direction.ANSWERS);
 
-        stepAfterPatience();
-
-        assertThat(client.isFailing()).isTrue();
+        // The wait for the hello passes in real time, and is shorter in this test.
+        assertThat(timeUntilFailing().plus(HangWatch.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
         assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
 
         network.endConnections();
@@ -131,6 +146,17 @@ class HangingNodeTest {
         assertThat(arrived.await(LIMIT.toSeconds(), SECONDS)).isTrue();
         client.step(); // sees the batch for the first time
         return answer;
+    }
+
+    /// Moves the clock until the client calls the node failing, or [#LIMIT] has passed.
+    private Duration timeUntilFailing() {
+        Duration passed = Duration.ZERO;
+        while (!client.isFailing() && passed.compareTo(LIMIT) < 0) {
+            passedNanos.addAndGet(TICK.toNanos());
+            passed = passed.plus(TICK);
+            client.step();
+        }
+        return passed;
     }
 
     private void stepAfterPatience() {

@@ -84,13 +84,22 @@ class ClusterRoutesTest {
     }
 
     @Test
+    void routeKnowsThatItsNodeFailsBeforeTheNextLook() {
+        see(ingest("n1"), ingest("n2"));
+
+        connection("n1").isFailing = true;
+
+        assertThat(routes.current().nodes()).map(route -> route.failing().getAsBoolean()).containsExactly(true, false);
+    }
+
+    @Test
     void nodeAtANewAddressGetsANewConnection() {
         see(ingest("n1"));
 
         see(ingest("n1", 2, "elsewhere:50051", MemberState.READY));
 
         assertThat(connection("n1").isClosed).isTrue();
-        assertThat(routes.current().nodes()).containsExactly(new Route("n1", connection("elsewhere").consumer()));
+        assertThat(routes.current().nodes()).extracting(Route::node).containsExactly(connection("elsewhere"));
     }
 
     @Test

@@ -14,6 +14,8 @@ import io.openwit.model.RoutingTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -24,13 +26,14 @@ class ReroutesTest {
     private static final Outcome FULL = new Throttled(false, Duration.ofSeconds(1), "full");
 
     private final List<Route> nodes = new ArrayList<>();
+    private final Set<Integer> failing = ConcurrentHashMap.newKeySet();
     private final GatewayFixture at;
 
     ReroutesTest() {
         Limits limits = new Limits();
         limits.nodes = 3;
         at = new GatewayFixture(limits);
-        IntStream.range(0, 3).forEach(i -> nodes.add(new Route("n" + i, at.nodes.get(i))));
+        IntStream.range(0, 3).forEach(i -> nodes.add(new Route("n" + i, at.nodes.get(i), () -> failing.contains(i))));
         use(0, 1, 2);
     }
 
@@ -128,6 +131,34 @@ class ReroutesTest {
 
         assertThat(call.outcome()).isEqualTo(NO_ANSWER);
         assertThat(asked).containsExactlyInAnyOrder(0, 1, 2).startsWith(0);
+    }
+
+    @Test
+    void aFailingNodeGetsNoBatchAlthoughTheTableStillHasIt() {
+        use(0);
+        at.sealOne(GatewayFixture.ACME);
+        Call open = at.send(LogsRequest.of(2));
+        at.run();
+        use(0, 1, 2);
+        failing.addAll(List.of(0, 1));
+        at.clocks.advance(GatewayFixture.TIMEOUT);
+        at.run();
+
+        assertThat(holder()).isEqualTo(2);
+        at.nodes.get(2).next().answer(NO_ANSWER);
+        assertThat(holder()).as("the second attempt").isEqualTo(2);
+        at.nodes.get(2).next().accept();
+        assertThat(open.outcome()).isEqualTo(new Accepted(2, 0, 0, ""));
+        assertThat(reroutes("no_answer")).isZero();
+    }
+
+    @Test
+    void aBatchGoesToItsOwnNodeIfAllNodesFail() {
+        failing.addAll(List.of(0, 1, 2));
+        Call call = sendTo0();
+        at.nodes.get(0).next().accept();
+
+        assertThat(call.outcome()).isEqualTo(new Accepted(2, 0, 0, ""));
     }
 
     @Test

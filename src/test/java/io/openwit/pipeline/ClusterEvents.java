@@ -79,7 +79,7 @@ final class ClusterEvents {
     /// acknowledged by the other nodes. Clients must not notice it.
     ///
     /// @param away the node returns no earlier than this
-    void withoutIngestNode(String name, Event loss, Duration away, Event repair) throws Exception {
+    void withoutIngestNode(String name, NodeLoss kind, Event loss, Duration away, Event repair) throws Exception {
         during(name, false, ROWS_PER_SECOND_OF_LOSS, runs -> {
             long before = cluster.batchesWithoutAnswer();
             loss.happen();
@@ -91,6 +91,7 @@ final class ClusterEvents {
             assertThat(inVain)
                     .as("batches that were offered to the lost node and then to another one: " + name)
                     .isBetween(1L, (long) runs.size() * MAX_BATCHES_IN_VAIN);
+            kind.assertLeftOutInTime(rerouted);
             repair.happen();
             cluster.awaitRouted(3);
         });

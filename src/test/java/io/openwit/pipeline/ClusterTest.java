@@ -28,7 +28,7 @@ class ClusterTest {
         try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK, "n2", "c1")) {
             ClusterEvents events = new ClusterEvents(cluster);
             events.unnoticed("nothing", () -> {});
-            events.withoutIngestNode("an ingest node is killed and returns",
+            events.withoutIngestNode("an ingest node is killed and returns", NodeLoss.KILLED,
                     () -> cluster.process("n2").kill(), Duration.ZERO, () -> cluster.startAgain("n2"));
             events.unnoticed("the leading control node is killed and returns", () -> {
                 cluster.letFirstLead();
@@ -52,7 +52,7 @@ class ClusterTest {
         try (Cluster cluster = new Cluster(directory, Cluster.Site.LOOPBACK, "n2")) {
             ClusterEvents events = new ClusterEvents(cluster);
             long pid = cluster.process("n2").pid();
-            events.withoutIngestNode("an ingest node is paused for 30 s",
+            events.withoutIngestNode("an ingest node is paused for 30 s", NodeLoss.SILENT,
                     () -> PostgresProcess.signal("STOP", pid), PAUSE, () -> PostgresProcess.signal("CONT", pid));
             events.check();
         }

@@ -36,6 +36,6 @@ final class NetworkFaults {
     }
 
     private static void fail(ClusterEvents events, String name, Fault fault) throws Exception {
-        events.withoutIngestNode(name, () -> fault.set(true), AWAY, () -> fault.set(false));
+        events.withoutIngestNode(name, NodeLoss.SILENT, () -> fault.set(true), AWAY, () -> fault.set(false));
     }
 }

@@ -81,6 +81,8 @@ class RerouteTest {
                 System.out.printf(
                         "routing: %s out_after_kill_ms=%d out_after_hang_ms=%d batches_moved=%.0f refused_rows=%d%n",
                         account, killed, hung, gateway.metric("openwit_reroutes_total"), refused);
+                NodeLoss.KILLED.assertLeftOutInTime(Duration.ofMillis(killed));
+                NodeLoss.SILENT.assertLeftOutInTime(Duration.ofMillis(hung));
                 assertThat(account.lost()).as("lost, seed " + seed).isZero();
                 // The clients send refused rows again, and the node that recognises them may have changed.
                 assertThat(account.twice()).as("stored twice, seed " + seed).isLessThanOrEqualTo(refused);
