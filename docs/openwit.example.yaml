@@ -21,6 +21,21 @@ node:
   # directory of all files of this node; each process needs its own; a relative path starts at the working directory
   data_dir: ./data
 
+tls:
+  # whether all ports except that of gossip use TLS, and the connections to ingest nodes and storage too; the keys of a
+  # single port or connection override this section
+  enabled: false
+  # PEM file with the node's certificate, and those that signed it; read again when it changes
+  cert_path: ""
+  # PEM file with the private key of tls.cert_path; read again when it changes
+  key_path: ""
+  # PEM file with the CAs by which this node verifies the nodes that it calls; it lets no client in; by default the
+  # JVM's trust store decides
+  ca_path: ""
+  # PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports for
+  # nodes; read again when it changes; a certificate whose common name is a tenant counts as its token
+  client_ca_path: ""
+
 ingestion:
   sources:
     grpc:
@@ -63,9 +78,10 @@ ingestion:
     # size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED
     max_message_size: 64MiB
     tls:
-      # whether the OTLP/gRPC port uses TLS
-      enabled: false
-      # PEM file with the certificate of the OTLP/gRPC port, and those that signed it; read again when it changes
+      # whether the OTLP/gRPC port uses TLS; by default as tls.enabled
+      enabled: ""
+      # PEM file with the certificate of the OTLP/gRPC port, and those that signed it; read again when it changes; by
+      # default tls.cert_path
       cert_path: ""
       # PEM file with the private key of ingestion.grpc.tls.cert_path; read again when it changes
       key_path: ""
@@ -88,9 +104,10 @@ ingestion:
       # any text, and alone for all origins
       allowed_origins: []
     tls:
-      # whether the OTLP/HTTP port uses TLS
-      enabled: false
-      # PEM file with the certificate of the OTLP/HTTP port, and those that signed it; read again when it changes
+      # whether the OTLP/HTTP port uses TLS; by default as tls.enabled
+      enabled: ""
+      # PEM file with the certificate of the OTLP/HTTP port, and those that signed it; read again when it changes; by
+      # default tls.cert_path
       cert_path: ""
       # PEM file with the private key of ingestion.http.tls.cert_path; read again when it changes
       key_path: ""
@@ -105,13 +122,14 @@ gateway:
   # role gateway: file with the token that the ingest nodes ask for
   token_file: ""
   tls:
-    # role gateway: whether the ingest nodes use TLS
-    enabled: false
-    # PEM file with the certificate that the gateway shows if it is asked for one; it can replace the token
+    # whether the gateway reaches the ingest nodes with TLS; by default as tls.enabled
+    enabled: ""
+    # PEM file with the certificate that the gateway shows if it is asked for one; it can replace the token; without a
+    # token, by default tls.cert_path
     cert_path: ""
     # PEM file with the private key of gateway.tls.cert_path
     key_path: ""
-    # PEM file with the CAs that sign the certificates of the ingest nodes; by default the JVM's trust store decides
+    # PEM file with the CAs that sign the certificates of the ingest nodes; by default tls.ca_path
     ca_path: ""
 
 ingest_node:
@@ -122,9 +140,10 @@ ingest_node:
   # tokens file with the tokens of the gateways; read again when it changes
   tokens_file: ""
   tls:
-    # whether the port for gateways uses TLS
-    enabled: false
-    # PEM file with the certificate of the port for gateways, and those that signed it; read again when it changes
+    # whether the port for gateways uses TLS; by default as tls.enabled
+    enabled: ""
+    # PEM file with the certificate of the port for gateways, and those that signed it; read again when it changes; by
+    # default tls.cert_path
     cert_path: ""
     # PEM file with the private key of ingest_node.tls.cert_path; read again when it changes
     key_path: ""
@@ -229,13 +248,14 @@ handoff:
     endpoints: []
     # file with the token that the endpoints ask for
     token_file: ""
-    # whether the endpoints use TLS, as with grpc+tls://host:9401
-    tls: false
-    # PEM file with the certificate that the handoff shows if it is asked for one; it can replace the token
+    # whether the endpoints use TLS, as with grpc+tls://host:9401; by default as tls.enabled
+    tls: ""
+    # PEM file with the certificate that the handoff shows if it is asked for one; it can replace the token; without a
+    # token, by default tls.cert_path
     cert_path: ""
     # PEM file with the private key of handoff.flight.cert_path
     key_path: ""
-    # PEM file with the CAs that sign the certificates of the endpoints; by default the JVM's trust store decides
+    # PEM file with the CAs that sign the certificates of the endpoints; by default tls.ca_path
     ca_path: ""
     # per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the endpoint sends
     # no PutResult, and its final OK acknowledges the whole stream
@@ -256,9 +276,10 @@ storage_node:
   # tokens file with the tokens of the ingest nodes; read again when it changes
   tokens_file: ""
   tls:
-    # whether the Flight port of storage uses TLS
-    enabled: false
-    # PEM file with the certificate of the Flight port of storage, and those that signed it; read again when it changes
+    # whether the Flight port of storage uses TLS; by default as tls.enabled
+    enabled: ""
+    # PEM file with the certificate of the Flight port of storage, and those that signed it; read again when it changes;
+    # by default tls.cert_path
     cert_path: ""
     # PEM file with the private key of storage_node.tls.cert_path; read again when it changes
     key_path: ""
@@ -351,9 +372,10 @@ admin:
   # again when it changes
   token_file: ""
   tls:
-    # whether the admin address uses TLS
-    enabled: false
-    # PEM file with the certificate of the admin address, and those that signed it; read again when it changes
+    # whether the admin address uses TLS; by default as tls.enabled
+    enabled: ""
+    # PEM file with the certificate of the admin address, and those that signed it; read again when it changes; by
+    # default tls.cert_path
     cert_path: ""
     # PEM file with the private key of admin.tls.cert_path; read again when it changes
     key_path: ""

@@ -1,7 +1,9 @@
 package io.openwit.cli;
 
 import io.openwit.admin.client.AdminClient;
+import io.openwit.config.ConfigException;
 import io.openwit.process.CommandException;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +22,13 @@ abstract class AdminCommand implements Callable<Integer> {
     @Option(
             names = "--url",
             paramLabel = "ADMIN_URL",
-            defaultValue = AdminClient.DEFAULT_URL,
-            description = "The admin address of the node. Default: ${DEFAULT-VALUE}")
-    private String url;
+            description = "The admin address of the node. Default: that of --config, or " + AdminClient.DEFAULT_URL)
+    private @Nullable String url;
+
+    @Option(names = "--config", paramLabel = "FILE",
+            description = "The configuration of the node on this machine. It gives the admin address, the certificate"
+                    + " to trust, and the token of admin.token_file.")
+    private @Nullable Path file;
 
     @Option(names = "--token", paramLabel = "T",
             description = "With authentication: the token of a tenant, or that of admin.token_file. Only the latter"
@@ -36,9 +42,20 @@ abstract class AdminCommand implements Callable<Integer> {
     abstract int run(AdminClient admin) throws CommandException, InterruptedException;
 
     @Override
-    public final Integer call() throws CommandException, InterruptedException {
-        try (AdminClient admin = new AdminClient(url, Optional.ofNullable(token), tls.read())) {
+    public final Integer call() throws CommandException, ConfigException, InterruptedException {
+        try (AdminClient admin = connect()) {
             return run(admin);
         }
+    }
+
+    private AdminClient connect() throws CommandException, ConfigException {
+        if (file == null) {
+            return new AdminClient(url == null ? AdminClient.DEFAULT_URL : url, Optional.ofNullable(token), tls.read());
+        }
+        LocalNode node = LocalNode.read(file);
+        Optional<String> shown = token == null ? node.operatorsToken() : Optional.of(token);
+        return url == null
+                ? new AdminClient(node.adminUrl(), shown, tls.read(node.adminCertificate(), Optional.empty()))
+                : new AdminClient(url, shown, tls.read(Optional.empty(), node.authorities()));
     }
 }

@@ -28,15 +28,28 @@ final class TlsOptions {
     /// @return empty if no option is given
     /// @throws CommandException a file has a mistake
     Optional<ClientTls> read() throws CommandException {
-        if (authorities == null && certificate == null && key == null) {
-            return Optional.empty();
-        }
+        return read(Optional.empty(), Optional.empty());
+    }
+
+    /// As [#read()], with what to trust if `--ca` is not given.
+    ///
+    /// @param pinned the file with the server's own certificate
+    /// @param otherAuthorities the CAs, if no certificate is pinned
+    Optional<ClientTls> read(Optional<Path> pinned, Optional<Path> otherAuthorities) throws CommandException {
         if (certificate == null != (key == null)) {
             throw CommandException.usage("--cert and --key need each other");
         }
+        TlsFiles files = new TlsFiles(
+                Optional.ofNullable(certificate),
+                Optional.ofNullable(key),
+                Optional.ofNullable(authorities).or(() -> otherAuthorities));
         try {
-            return Optional.of(ClientTls.of(new TlsFiles(
-                    Optional.ofNullable(certificate), Optional.ofNullable(key), Optional.ofNullable(authorities))));
+            if (authorities == null && pinned.isPresent()) {
+                return Optional.of(ClientTls.pinned(pinned.get(), files));
+            }
+            return certificate == null && files.authorities().isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(ClientTls.of(files));
         } catch (MistakenFileException e) {
             throw CommandException.usage(String.join("; ", e.mistakes()), e);
         }

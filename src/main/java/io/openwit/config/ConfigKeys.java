@@ -86,6 +86,25 @@ public final class ConfigKeys {
             "directory of all files of this node; each process needs its own; a relative path starts at the working"
                     + " directory");
 
+    public static final ConfigKey<Boolean> TLS_ENABLED = key(
+            "tls.enabled", BOOLEAN, false,
+            "whether all ports except that of gossip use TLS, and the connections to ingest nodes and storage too;"
+                    + " the keys of a single port or connection override this section");
+    public static final ConfigKey<Optional<Path>> TLS_CERTIFICATE = key(
+            "tls.cert_path", optional(PATH), Optional.empty(),
+            "PEM file with the node's certificate, and those that signed it; read again when it changes");
+    public static final ConfigKey<Optional<Path>> TLS_KEY = key(
+            "tls.key_path", optional(PATH), Optional.empty(),
+            "PEM file with the private key of tls.cert_path; read again when it changes");
+    public static final ConfigKey<Optional<Path>> TLS_SERVER_AUTHORITIES = key(
+            "tls.ca_path", optional(PATH), Optional.empty(),
+            "PEM file with the CAs by which this node verifies the nodes that it calls; it lets no client in; by"
+                    + " default the JVM's trust store decides");
+    public static final ConfigKey<Optional<Path>> TLS_TENANT_AUTHORITIES = key(
+            "tls.client_ca_path", optional(PATH), Optional.empty(),
+            "PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports"
+                    + " for nodes; read again when it changes" + AS_TENANT);
+
     public static final ConfigKey<Boolean> GRPC_ENABLED =
             key("ingestion.sources.grpc.enabled", BOOLEAN, true,
                     "whether the node accepts OTLP over gRPC");
@@ -169,7 +188,7 @@ public final class ConfigKeys {
             "gateway.token_file", optional(PATH), Optional.empty(),
             "role gateway: file with the token that the ingest nodes ask for");
     public static final TlsKeys GATEWAY_TLS = new TlsKeys(
-            key("gateway.tls.enabled", BOOLEAN, false, "role gateway: whether the ingest nodes use TLS"),
+            usesTls("gateway.tls.enabled", "whether the gateway reaches the ingest nodes with TLS"),
             clientCertificate("gateway.tls.cert_path", "the gateway"),
             clientKey("gateway.tls.key_path", "gateway.tls.cert_path"),
             authorities("gateway.tls.ca_path", "the ingest nodes"));
@@ -311,8 +330,7 @@ public final class ConfigKeys {
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
             "file with the token that the endpoints ask for");
     public static final TlsKeys FLIGHT_TLS = new TlsKeys(
-            key("handoff.flight.tls", BOOLEAN, false,
-                    "whether the endpoints use TLS, as with grpc+tls://host:9401"),
+            usesTls("handoff.flight.tls", "whether the endpoints use TLS, as with grpc+tls://host:9401"),
             clientCertificate("handoff.flight.cert_path", "the handoff"),
             clientKey("handoff.flight.key_path", "handoff.flight.cert_path"),
             authorities("handoff.flight.ca_path", "the endpoints"));
@@ -477,20 +495,25 @@ public final class ConfigKeys {
     /// @param certified what a client certificate is good for
     private static TlsKeys tls(String section, String door, String certified) {
         return new TlsKeys(
-                key(section + ".enabled", BOOLEAN, false, "whether " + door + " uses TLS"),
+                usesTls(section + ".enabled", "whether " + door + " uses TLS"),
                 key(section + ".cert_path", optional(PATH), Optional.empty(),
                         "PEM file with the certificate of " + door + ", and those that signed it; read again when it"
-                                + " changes"),
+                                + " changes; by default tls.cert_path"),
                 key(section + ".key_path", optional(PATH), Optional.empty(),
                         "PEM file with the private key of " + section + ".cert_path; read again when it changes"),
                 key(section + ".client_ca_path", optional(PATH), Optional.empty(),
                         "PEM file with the CAs of client certificates; read again when it changes" + certified));
     }
 
+    private static ConfigKey<Optional<Boolean>> usesTls(String name, String doc) {
+        return key(name, optional(BOOLEAN), Optional.empty(), doc + "; by default as tls.enabled");
+    }
+
     private static ConfigKey<Optional<Path>> clientCertificate(String name, String client) {
         return key(name, optional(PATH), Optional.empty(),
                 "PEM file with the certificate that " + client
-                        + " shows if it is asked for one; it can replace the token");
+                        + " shows if it is asked for one; it can replace the token; without a token, by default"
+                        + " tls.cert_path");
     }
 
     private static ConfigKey<Optional<Path>> clientKey(String name, String certificate) {
@@ -499,8 +522,7 @@ public final class ConfigKeys {
 
     private static ConfigKey<Optional<Path>> authorities(String name, String servers) {
         return key(name, optional(PATH), Optional.empty(),
-                "PEM file with the CAs that sign the certificates of " + servers + "; by default the JVM's trust store"
-                        + " decides");
+                "PEM file with the CAs that sign the certificates of " + servers + "; by default tls.ca_path");
     }
 
     private static <T> ConfigKey<T> key(String name, ValueType<T> type, T defaultValue, String doc) {

@@ -11,6 +11,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.openwit.reload.MistakenFileException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,17 @@ public record ClientTls(SSLContext context) {
         }
         return new ClientTls(context(
                 files.identity().map(Certificates::keys), files.trusted().map(Certificates::check)));
+    }
+
+    /// For a command on the machine of a node: trusts only the node's own certificate, whatever names it has.
+    ///
+    /// @param certificate the file from which the node reads its certificate
+    /// @param own the certificate and key to show, if any
+    /// @throws MistakenFileException the files have mistakes
+    public static ClientTls pinned(Path certificate, TlsFiles own) throws MistakenFileException {
+        return new ClientTls(context(
+                own.identity().map(Certificates::keys),
+                Optional.of(new PinnedCertificates(PemFile.read(certificate).certificates()))));
     }
 
     /// For a gRPC client.

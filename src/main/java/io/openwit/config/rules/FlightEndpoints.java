@@ -50,7 +50,7 @@ public final class FlightEndpoints {
             throw new IllegalArgumentException(
                     FLIGHT_ENDPOINTS.name() + " can have " + BatchDestinations.MAX_ENDPOINTS + " endpoints at most");
         }
-        if (config.get(FLIGHT_TLS.enabled())) {
+        if (TlsRules.isEnabled(config, FLIGHT_TLS)) {
             endpoints.replaceAll(of -> new Destination(of.name(), of.endpoint().withTls()));
         }
         return List.copyOf(endpoints);

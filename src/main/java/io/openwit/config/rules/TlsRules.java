@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Tells where a node uses TLS, and checks the certificate files for it.
+///
+/// The section `tls` serves each door and each client that has no keys of its own.
 public final class TlsRules {
     private static final List<TlsKeys> DOORS = List.of(
             ConfigKeys.GRPC_TLS,
@@ -29,9 +31,12 @@ public final class TlsRules {
 
     /// The doors of this node's role that use TLS.
     public static List<TlsKeys> doors(Config config) {
+        return doorsOfRole(config).stream().filter(door -> isEnabled(config, door)).toList();
+    }
+
+    private static List<TlsKeys> doorsOfRole(Config config) {
         Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
         return DOORS.stream()
-                .filter(keys -> config.get(keys.enabled()))
                 .filter(keys -> keys != ConfigKeys.GRPC_TLS || role.hasGateway() && config.get(ConfigKeys.GRPC_ENABLED))
                 .filter(keys -> keys != ConfigKeys.HTTP_TLS || role.hasGateway() && config.get(ConfigKeys.HTTP_ENABLED))
                 .filter(keys -> keys != ConfigKeys.INGEST_TLS || role.hasIngest())
@@ -39,9 +44,16 @@ public final class TlsRules {
                 .toList();
     }
 
-    /// Whether gateways of this role reach their ingest nodes with TLS.
+    /// Whether a door or a client is set to use TLS.
+    public static boolean isEnabled(Config config, TlsKeys keys) {
+        return config.get(keys.enabled()).orElse(config.get(ConfigKeys.TLS_ENABLED));
+    }
+
+    /// Whether the gateway of this process reaches ingest nodes of other processes with TLS.
     public static boolean isToIngestNodes(Config config) {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.GATEWAY && config.get(ConfigKeys.GATEWAY_TLS.enabled());
+        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        boolean callsOthers = role == Role.GATEWAY || role == Role.STANDALONE && GossipRules.listen(config).isPresent();
+        return callsOthers && isEnabled(config, ConfigKeys.GATEWAY_TLS);
     }
 
     /// Whether a storage endpoint outside of this process uses TLS.
@@ -52,34 +64,80 @@ public final class TlsRules {
 
     /// Whether a door takes a client certificate in place of a token.
     public static boolean takesCertificates(Config config, TlsKeys door) {
-        return config.get(door.enabled()) && config.get(door.authorities()).isPresent();
+        return isEnabled(config, door) && config.get(inForce(config, door).authorities()).isPresent();
     }
 
-    public static TlsFiles files(Config config, TlsKeys keys) {
+    /// The files of a door or a client: its own, or else those of the section `tls`.
+    public static TlsFiles files(Config config, TlsKeys own) {
+        TlsKeys keys = inForce(config, own);
         return new TlsFiles(config.get(keys.certificate()), config.get(keys.key()), config.get(keys.authorities()));
+    }
+
+    /// Replaces the keys of files that are not set by those of the section `tls`. A certificate and its key always
+    /// come from the same section.
+    private static TlsKeys inForce(Config config, TlsKeys own) {
+        boolean isDoor = DOORS.contains(own);
+        boolean sharesPair = isDoor
+                ? sharesPair(config, own)
+                : needsSharedPair(config, own) && sharedPairUnfitForClients(config).isEmpty();
+        // A CA of tenants must never open a door for nodes, where a caller can send as any tenant.
+        boolean sharesAuthorities = config.get(own.authorities()).isEmpty() && !OF_NODES.contains(own);
+        ConfigKey<Optional<Path>> shared =
+                isDoor ? ConfigKeys.TLS_TENANT_AUTHORITIES : ConfigKeys.TLS_SERVER_AUTHORITIES;
+        return new TlsKeys(
+                own.enabled(),
+                sharesPair ? ConfigKeys.TLS_CERTIFICATE : own.certificate(),
+                sharesPair ? ConfigKeys.TLS_KEY : own.key(),
+                sharesAuthorities ? shared : own.authorities());
+    }
+
+    private static boolean sharesPair(Config config, TlsKeys own) {
+        boolean hasSection = config.get(ConfigKeys.TLS_ENABLED) || config.get(ConfigKeys.TLS_CERTIFICATE).isPresent();
+        return hasSection && config.get(own.certificate()).isEmpty() && config.get(own.key()).isEmpty();
+    }
+
+    /// A client with a token shows no certificate, because a server refuses one of a CA that it does not know.
+    private static boolean needsSharedPair(Config config, TlsKeys client) {
+        return sharesPair(config, client) && config.get(tokenOf(client)).isEmpty();
+    }
+
+    private static ConfigKey<Optional<Path>> tokenOf(TlsKeys client) {
+        return client == ConfigKeys.GATEWAY_TLS ? ConfigKeys.GATEWAY_TOKEN_FILE : ConfigKeys.FLIGHT_TOKEN_FILE;
+    }
+
+    private static Optional<String> sharedPairUnfitForClients(Config config) {
+        return new TlsFiles(config.get(ConfigKeys.TLS_CERTIFICATE), config.get(ConfigKeys.TLS_KEY), Optional.empty())
+                .unfitForClients();
     }
 
     /// All mistakes in the keys for TLS and in their files, one line each.
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
         for (TlsKeys door : doors(config)) {
-            require(config, door.enabled(), door.certificate(), mistakes);
-            require(config, door.enabled(), door.key(), mistakes);
+            ConfigKey<?> because = config.get(door.enabled()).isPresent() ? door.enabled() : ConfigKeys.TLS_ENABLED;
+            TlsKeys keys = inForce(config, door);
+            require(config, because, keys.certificate(), mistakes);
+            require(config, because, keys.key(), mistakes);
             files(config, door, mistakes);
         }
         for (TlsKeys client : clients(config)) {
-            if (config.get(client.certificate()).isPresent()) {
-                require(config, client.certificate(), client.key(), mistakes);
-            } else if (config.get(client.key()).isPresent()) {
-                require(config, client.key(), client.certificate(), mistakes);
+            TlsKeys keys = inForce(config, client);
+            if (config.get(keys.certificate()).isPresent()) {
+                require(config, keys.certificate(), keys.key(), mistakes);
+            } else if (config.get(keys.key()).isPresent()) {
+                require(config, keys.key(), keys.certificate(), mistakes);
             }
             files(config, client, mistakes);
         }
-        return mistakes;
+        return mistakes.stream().distinct().toList();
     }
 
     /// This is no mistake, because the server may not ask for a certificate.
     private static Optional<String> unfit(Config config, TlsKeys client) {
+        if (needsSharedPair(config, client)) {
+            return sharedPairUnfitForClients(config).map(words -> placed(config, ConfigKeys.TLS_CERTIFICATE, words)
+                    + "; it is not shown in place of " + tokenOf(client).name());
+        }
         return files(config, client).unfitForClients().map(words -> placed(config, client.certificate(), words));
     }
 
@@ -109,8 +167,9 @@ public final class TlsRules {
         }
     }
 
-    private static void files(Config config, TlsKeys keys, List<String> mistakes) {
-        for (String mistake : files(config, keys).mistakes()) {
+    private static void files(Config config, TlsKeys own, List<String> mistakes) {
+        TlsKeys keys = inForce(config, own);
+        for (String mistake : files(config, own).mistakes()) {
             ConfigKey<?> key = Stream.of(keys.certificate(), keys.key(), keys.authorities())
                     .filter(each -> config.get(each).filter(file -> mistake.startsWith(file + ":")).isPresent())
                     .findFirst()
@@ -123,15 +182,17 @@ public final class TlsRules {
     static List<String> warnings(Config config, Instant now) {
         List<String> warnings = new ArrayList<>();
         for (TlsKeys door : DOORS) {
-            if (!config.get(door.enabled()) && config.get(door.certificate()).isPresent()) {
+            if (!isEnabled(config, door) && config.get(door.certificate()).isPresent()) {
                 warnings.add(config.where(door.certificate()) + door.certificate().name() + " has no effect, because "
                         + door.enabled().name() + " is false");
             }
         }
+        unusedSection(config).ifPresent(warnings::add);
         List<TlsKeys> used = new ArrayList<>(doors(config));
         used.addAll(clients(config));
         for (TlsKeys keys : used) {
-            files(config, keys).ending(now).ifPresent(words -> warnings.add(placed(config, keys.certificate(), words)));
+            ConfigKey<?> certificate = inForce(config, keys).certificate();
+            files(config, keys).ending(now).ifPresent(words -> warnings.add(placed(config, certificate, words)));
         }
         for (TlsKeys client : clients(config)) {
             unfit(config, client).ifPresent(warnings::add);
@@ -139,7 +200,28 @@ public final class TlsRules {
         if (config.get(ConfigKeys.AUTHENTICATION)) {
             sharedAuthorities(config, warnings);
         }
-        return warnings;
+        return warnings.stream().distinct().toList();
+    }
+
+    /// Warns if the section `tls` has no effect. The example configuration of earlier releases switches off each door.
+    private static Optional<String> unusedSection(Config config) {
+        if (!config.get(ConfigKeys.TLS_ENABLED)) {
+            boolean isUsed = Stream.concat(doors(config).stream(), clients(config).stream())
+                    .anyMatch(keys -> sharesPair(config, keys));
+            return isUsed || config.get(ConfigKeys.TLS_CERTIFICATE).isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(config.where(ConfigKeys.TLS_CERTIFICATE)
+                            + "tls.cert_path has no effect, because tls.enabled is false");
+        }
+        List<TlsKeys> doors = doorsOfRole(config);
+        List<String> off = doors.stream()
+                .filter(door -> !isEnabled(config, door))
+                .map(door -> door.enabled().name())
+                .toList();
+        return off.isEmpty() || doors.stream().anyMatch(door -> config.get(door.enabled()).isEmpty())
+                ? Optional.empty()
+                : Optional.of(config.where(ConfigKeys.TLS_ENABLED) + "tls.enabled has no effect on any port, because"
+                        + " each has a key of its own; these are false: " + String.join(", ", off));
     }
 
     /// Doors for nodes accept every certificate of their CA.
@@ -151,6 +233,7 @@ public final class TlsRules {
             }
             doors.stream()
                     .filter(door -> !OF_NODES.contains(door))
+                    .map(door -> inForce(config, door))
                     .filter(door -> config.get(door.authorities()).equals(config.get(node.authorities())))
                     .findFirst()
                     .ifPresent(door -> warnings.add(config.where(node.authorities()) + node.authorities().name()

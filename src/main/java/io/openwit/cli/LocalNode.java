@@ -1,0 +1,58 @@
+package io.openwit.cli;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.ConfigReader;
+import io.openwit.config.HostPort;
+import io.openwit.config.rules.TlsRules;
+import io.openwit.process.CommandException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// What a command learns from the configuration of the node on its machine.
+record LocalNode(Config config) {
+    /// Does not check the files that the configuration names, because the user of a command may not read all of them.
+    static LocalNode read(Path file) throws ConfigException {
+        return new LocalNode(
+                ConfigReader.read(Optional.of(file), List.of(), Optional.empty(), System::getenv, _ -> List.of()));
+    }
+
+    /// @throws CommandException the configuration leaves the port to chance
+    String adminUrl() throws CommandException {
+        int port = config.get(ConfigKeys.ADMIN_PORT);
+        if (port == 0) {
+            throw CommandException.usage("admin.port is 0, so --url must give the address of the node");
+        }
+        String bind = config.get(ConfigKeys.ADMIN_BIND);
+        String host = bind.equals("0.0.0.0") || bind.equals("::") ? "127.0.0.1" : bind;
+        return (usesTls() ? "https://" : "http://") + new HostPort(host, port);
+    }
+
+    /// The file with the certificate of the admin port; empty if the port uses no TLS.
+    Optional<Path> adminCertificate() {
+        return usesTls() ? TlsRules.files(config, ConfigKeys.ADMIN_TLS).certificate() : Optional.empty();
+    }
+
+    private boolean usesTls() {
+        return TlsRules.isEnabled(config, ConfigKeys.ADMIN_TLS);
+    }
+
+    /// The CAs by which the node verifies other nodes.
+    Optional<Path> authorities() {
+        return config.get(ConfigKeys.TLS_SERVER_AUTHORITIES);
+    }
+
+    /// @throws CommandException the file cannot be read
+    Optional<String> operatorsToken() throws CommandException {
+        Optional<Path> file = config.get(ConfigKeys.ADMIN_TOKEN_FILE);
+        try {
+            return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()).strip());
+        } catch (IOException e) {
+            throw CommandException.usage("admin.token_file cannot be read (" + e + "): give a token with --token", e);
+        }
+    }
+}

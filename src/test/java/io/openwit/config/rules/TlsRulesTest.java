@@ -1,0 +1,167 @@
+package io.openwit.config.rules;
+
+import static io.openwit.config.ConfigKeys.ADMIN_TLS;
+import static io.openwit.config.ConfigKeys.FLIGHT_TLS;
+import static io.openwit.config.ConfigKeys.GATEWAY_TLS;
+import static io.openwit.config.ConfigKeys.GRPC_TLS;
+import static io.openwit.config.ConfigKeys.HTTP_TLS;
+import static io.openwit.config.ConfigKeys.INGEST_TLS;
+import static io.openwit.config.ConfigKeys.STORAGE_TLS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
+import io.openwit.config.TlsKeys;
+import io.openwit.tls.Authority;
+import io.openwit.tls.Authority.Signed;
+import io.openwit.tls.TlsFiles;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The section `tls`, and how the keys of single doors and clients override it.
+class TlsRulesTest {
+    private static final List<TlsKeys> DOORS = List.of(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS, ADMIN_TLS);
+    private static final String MEMBER = "networking.gossip.seeds=127.0.0.1:7946";
+    private static final String ENDPOINT = "handoff.flight.endpoint=grpc://a:1";
+
+    private Authority authority;
+    private Signed node;
+
+    @BeforeEach
+    void sign(@TempDir Path directory) throws Exception {
+        authority = new Authority(directory, "root");
+        node = authority.sign("node");
+    }
+
+    @Test
+    void theSectionServesAllDoorsAndItsCaLetsNoClientIn() throws Exception {
+        Config config = read();
+
+        assertThat(TlsRules.doors(config)).isEqualTo(DOORS).allSatisfy(door -> {
+            assertThat(TlsRules.files(config, door)).isEqualTo(showing(node));
+            assertThat(TlsRules.takesCertificates(config, door)).isFalse();
+        });
+        assertThat(warnings()).isEmpty();
+        assertThat(mistakes("ingest_node.bind=0.0.0.0")).singleElement().asString().contains("without a token");
+    }
+
+    @Test
+    void theExampleConfigurationOverridesNothing() throws Exception {
+        Config config = ConfigRules.read(
+                Optional.of(Path.of("docs/openwit.example.yaml")), section(), Optional.empty(), _ -> null);
+
+        assertThat(TlsRules.doors(config)).isEqualTo(DOORS);
+    }
+
+    @Test
+    void aDoorCanBeSwitchedOffOrShowAnotherCertificate() throws Exception {
+        Signed other = authority.sign("other");
+        String[] sets = {
+            "admin.tls.enabled=false",
+            "ingestion.http.tls.cert_path=" + other.certificate(),
+            "ingestion.http.tls.key_path=" + other.key()
+        };
+
+        assertThat(TlsRules.doors(read(sets))).containsExactly(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS);
+        assertThat(TlsRules.files(read(sets), HTTP_TLS)).isEqualTo(showing(other));
+        assertThat(warnings(sets)).isEmpty();
+    }
+
+    @Test
+    void aSingleDoorCanUseTheFilesOfTheSection() throws Exception {
+        String[] sets = {"tls.enabled=false", "admin.tls.enabled=true"};
+
+        assertThat(TlsRules.doors(read(sets))).containsExactly(ADMIN_TLS);
+        assertThat(warnings(sets)).isEmpty();
+    }
+
+    @Test
+    void theCaOfTenantsOpensNoDoorForNodes() throws Exception {
+        Config config = read("tls.client_ca_path=" + authority.file());
+
+        assertThat(DOORS.stream().filter(door -> TlsRules.takesCertificates(config, door)))
+                .containsExactly(GRPC_TLS, HTTP_TLS, ADMIN_TLS);
+    }
+
+    @Test
+    void clientsFollowTheSectionUnlessTheyAreSwitchedOff() throws Exception {
+        Config on = read(MEMBER, ENDPOINT);
+        Config off = read(MEMBER, ENDPOINT, "gateway.tls.enabled=false", "handoff.flight.tls=false");
+
+        assertThat(List.of(TlsRules.isToIngestNodes(on), TlsRules.isToStorage(on))).containsOnly(true);
+        assertThat(List.of(TlsRules.isToIngestNodes(off), TlsRules.isToStorage(off))).containsOnly(false);
+    }
+
+    @Test
+    void onlyAClientWithoutATokenShowsTheCertificate() throws Exception {
+        Config config = read(MEMBER, ENDPOINT, "gateway.token_file=node.token");
+
+        assertThat(TlsRules.files(config, GATEWAY_TLS)).isEqualTo(onlyTheCa());
+        assertThat(TlsRules.files(config, FLIGHT_TLS)).isEqualTo(node.trusting(authority));
+    }
+
+    @Test
+    void aCertificateForServersIsNotShownByClients() throws Exception {
+        node = authority.write("server", authority.sign(Authority.leaf("server").addExtendedKeyUsageServerAuth()));
+
+        assertThat(TlsRules.files(read(ENDPOINT), FLIGHT_TLS)).isEqualTo(onlyTheCa());
+        assertThat(warnings(ENDPOINT)).singleElement().asString()
+                .contains("tls.cert_path", "extended key usage", "not shown in place of handoff.flight.token_file");
+        assertThat(warnings(ENDPOINT, "handoff.flight.token_file=node.token")).isEmpty();
+    }
+
+    @Test
+    void aMistakeIsReportedOnceUnderTheKeyThatHasIt() {
+        assertThat(mistakes("tls.key_path=")).containsExactly("--set: tls.enabled needs tls.key_path: a PEM file");
+        assertThat(mistakes("tls.cert_path=none.pem"))
+                .containsExactly("--set: tls.cert_path: none.pem: the file does not exist");
+        assertThat(mistakes(MEMBER, ENDPOINT, "tls.ca_path=none.pem"))
+                .containsExactly("--set: tls.ca_path: none.pem: the file does not exist");
+        assertThat(mistakes("admin.tls.cert_path=" + node.certificate()))
+                .containsExactly("--set: tls.enabled needs admin.tls.key_path: a PEM file");
+    }
+
+    @Test
+    void aSectionWithoutEffectIsAWarning() throws Exception {
+        assertThat(warnings("tls.enabled=false"))
+                .containsExactly("--set: tls.cert_path has no effect, because tls.enabled is false");
+        assertThat(warnings(DOORS.stream().map(door -> door.enabled().name() + "=false").toArray(String[]::new)))
+                .singleElement().asString().contains("tls.enabled has no effect on any port", "admin.tls.enabled");
+    }
+
+    private static TlsFiles showing(Signed signed) {
+        return new TlsFiles(Optional.of(signed.certificate()), Optional.of(signed.key()), Optional.empty());
+    }
+
+    private TlsFiles onlyTheCa() {
+        return new TlsFiles(Optional.empty(), Optional.empty(), Optional.of(authority.file()));
+    }
+
+    private List<String> section() {
+        return List.of(
+                "tls.enabled=true",
+                "tls.cert_path=" + node.certificate(),
+                "tls.key_path=" + node.key(),
+                "tls.ca_path=" + authority.file());
+    }
+
+    private Config read(String... sets) throws ConfigException {
+        List<String> all = Stream.concat(section().stream(), Stream.of(sets)).toList();
+        return ConfigRules.read(Optional.empty(), all, Optional.empty(), _ -> null);
+    }
+
+    private List<String> mistakes(String... sets) {
+        return catchThrowableOfType(ConfigException.class, () -> read(sets)).mistakes();
+    }
+
+    private List<String> warnings(String... sets) throws ConfigException {
+        return TlsRules.warnings(read(sets), Instant.now());
+    }
+}
