@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// The open batch of one signal and tenant. It has rows in columns, and knows the request parts to which they belong.
 ///
 /// A reader opens a part, appends a value to every column for each row, and ends the rows with [#endRows]. Then the
-/// part is closed by [#closePart] and kept by [#keepPart], or removed by [#abandonPart]. [#reset] begins a new batch in
-/// the same memory. Owned by one worker.
+/// part is closed by [#closePart] and kept by [#keepSection], or removed by [#abandonPart]. [#reset] begins a new batch
+/// in the same memory. Owned by one worker.
+///
+/// A part is kept as one section, or as several that follow one another. The header lists each as a part of its own.
 public abstract sealed class Columns permits LogColumns, PointColumns, SpanColumns {
     /// Most bytes of a batch's rows in messages before compression. The default limit of gRPC servers is 4 MiB, and the
     /// message also has metadata.
@@ -63,6 +65,13 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
 
     private int partFirstRow;
     private long partWeight;
+
+    /// The weight of the open part's rows before its last section.
+    private long weightBeforeSection;
+
+    /// The first row of the closed part that is not kept yet.
+    private int nextKeptRow;
+
     private long partSourceBytes;
     private long partMinTime;
     private long partMaxTime;
@@ -204,6 +213,11 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return partWeight;
     }
 
+    /// Weight of the rows after the last [#beginSection] or [#beginPart].
+    public final long sectionBytes() {
+        return partWeight - weightBeforeSection;
+    }
+
     /// Number of strings mended after the last [#reset], including those of removed parts.
     public final long mendedTexts() {
         return mended.count();
@@ -221,10 +235,16 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         partClosed = false;
         partFirstRow = rows();
         partWeight = 0;
+        weightBeforeSection = 0;
         partSourceBytes = sourceBytes;
         partMinTime = minTime;
         partMaxTime = maxTime;
         dictionaries.forEach(Dictionary::mark);
+    }
+
+    /// Makes [#sectionBytes] count from the next row.
+    public final void beginSection() {
+        weightBeforeSection = partWeight;
     }
 
     /// Ends a block of rows. Each column must have a new value for each row. [#closePart] handles equal rows of a part.
@@ -261,11 +281,10 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         ordinals.open(rows() - partFirstRow);
         closePart(ordinals);
         ordinals.close();
-        keepPart(0, 0);
+        keepSection(content(partFirstRow, rows()), 0, 0);
     }
 
-    /// Closes the open part, which must have rows. Equal rows get different fingerprints, and the part gets the
-    /// fingerprint of its content.
+    /// Closes the open part, which must have rows. Equal rows get different fingerprints.
     ///
     /// @param ordinals opened for all rows of the request; its parts must be closed in order
     public final void closePart(RowOrdinals ordinals) {
@@ -281,7 +300,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         }
         partClosed = true;
         fingerprints.tellApart(partFirstRow, ordinals);
-        partFingerprint.compute(fingerprints, partFirstRow);
+        nextKeptRow = partFirstRow;
     }
 
     /// Whether each row of the closed part has an identity, so that it is recognised as a duplicate on its own.
@@ -289,14 +308,10 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return fingerprints.allMatchAlone(partFirstRow);
     }
 
-    /// Upper word of the fingerprint of the closed part's content.
-    public final long partContentHigh() {
-        return partFingerprint.high();
-    }
-
-    /// Lower word of the fingerprint of the closed part's content.
-    public final long partContentLow() {
-        return partFingerprint.low();
+    /// The content of a section of the closed part: the rows from `from` to before `to`.
+    public final SectionContent content(int from, int to) {
+        checkState(partClosed && partFirstRow <= from && from < to && to <= rows(), "no closed part has these rows");
+        return partFingerprint.content(fingerprints, from, to);
     }
 
     /// Gives each row of the closed part an identity from the request's name and the row's content.
@@ -305,14 +320,18 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         fingerprints.name(partFirstRow, nameHigh, nameLow);
     }
 
-    /// Keeps the closed part. It is a duplicate of a part with the same content and the same name.
+    /// Keeps the next section of the closed part. It is a duplicate of a section with the same content and the same
+    /// name. The part ends with its last section.
     ///
     /// @param nameHigh with `nameLow`: distinguishes the request from others with the same content; 0 if nothing does
-    public final void keepPart(long nameHigh, long nameLow) {
-        checkState(partClosed, "no part is closed");
-        partOpen = false;
-        partClosed = false;
-        partFingerprint.name(nameHigh, nameLow);
+    public final void keepSection(SectionContent content, long nameHigh, long nameLow) {
+        checkState(partClosed && content.firstRow() == nextKeptRow, "the section is not the next of a closed part");
+        nextKeptRow += content.rows();
+        if (nextKeptRow == rows()) {
+            partOpen = false;
+            partClosed = false;
+        }
+        partFingerprint.name(content, nameHigh, nameLow);
         if (parts == partRows.length) {
             partHigh = Arrays.copyOf(partHigh, parts * 2);
             partLow = Arrays.copyOf(partLow, parts * 2);
@@ -320,7 +339,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         }
         partHigh[parts] = partFingerprint.high();
         partLow[parts] = partFingerprint.low();
-        partRows[parts] = rows() - partFirstRow;
+        partRows[parts] = content.rows();
         parts++;
     }
 

@@ -16,7 +16,6 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.RoutingTable;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.otlp.answer.MendReason;
@@ -129,7 +128,7 @@ public final class DryRun {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         StoredRows stored = new StoredRows();
         Reasons reasons = new Reasons(new ArrayList<>());
-        Routes routes = Routes.fixed(new RoutingTable(List.of(SOURCE)), List.of(stored::add));
+        Routes routes = Routes.lone(SOURCE, stored::add);
         Gateway gateway = new Gateway(
                 config,
                 null,

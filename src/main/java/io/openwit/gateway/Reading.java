@@ -2,7 +2,9 @@ package io.openwit.gateway;
 
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.RowOrdinals;
+import io.openwit.columnar.SectionContent;
 import io.openwit.gateway.OpenBatch.Key;
+import io.openwit.gateway.Sections.Section;
 import io.openwit.otlp.PartTarget;
 import io.openwit.otlp.answer.RequestTimes;
 import io.openwit.telemetry.Metrics;
@@ -11,8 +13,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. Owned
-/// by one worker.
+/// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. If
+/// the routes can change, the parts consist of [Sections]. Owned by one worker.
 final class Reading implements PartTarget {
     private final PendingRequest pending;
     private final Routes routes;
@@ -21,6 +23,7 @@ final class Reading implements PartTarget {
     private final Metrics metrics;
     private final @Nullable OpenPart[] current;
     private final List<OpenPart> parts = new ArrayList<>();
+    private final Sections sections = new Sections();
     private int length;
 
     /// Whether the request needs its own batches.
@@ -31,6 +34,11 @@ final class Reading implements PartTarget {
     private record OpenPart(OpenBatch batch, int rowsBefore, int piece) {
         int rows() {
             return batch.columns().rows() - rowsBefore;
+        }
+
+        /// All rows of the piece as one section.
+        Section whole() {
+            return new Section(batch.columns(), rowsBefore, batch.columns().rows(), 0, piece);
         }
     }
 
@@ -66,10 +74,33 @@ final class Reading implements PartTarget {
         return part.batch.columns();
     }
 
-    /// Begins the next piece. The full piece stays open until the whole request has been read, because the rest may be
-    /// malformed.
+    @Override
+    public boolean hasSections() {
+        return routes.byResource();
+    }
+
+    @Override
+    public Columns sectionFor(long resourceHash, long maxBytesBefore) {
+        Columns columns = columnsFor(resourceHash);
+        if (columns.partBytes() > 0 && sections.nextBeginsPiece(columns.partBytes() > maxBytesBefore)) {
+            columns = beginPiece(resourceHash);
+        }
+        sections.begin(columns);
+        return columns;
+    }
+
     @Override
     public Columns nextPiece(Columns full, long resourceHash) {
+        Columns next = beginPiece(resourceHash);
+        if (hasSections()) {
+            sections.cut(next);
+        }
+        return next;
+    }
+
+    /// Begins the next piece. The full piece stays open until the whole request has been read, because the rest may be
+    /// malformed.
+    private Columns beginPiece(long resourceHash) {
         int route = route(resourceHash);
         OpenPart before = current[route];
         if (before == null) {
@@ -85,6 +116,7 @@ final class Reading implements PartTarget {
     public void restart() {
         abandon();
         parts.clear();
+        sections.restart();
         Arrays.fill(current, null);
     }
 
@@ -97,6 +129,18 @@ final class Reading implements PartTarget {
     boolean hasLargeRow() {
         return parts.stream().map(part -> part.batch.columns())
                 .anyMatch(columns -> columns.rows() == 1 && columns.messageBytes() > Columns.MAX_MESSAGE_BYTES);
+    }
+
+    /// Makes the next reading halve each piece that is too large for a message and has several sections.
+    ///
+    /// @return whether there is such a piece
+    boolean halveLargePieces() {
+        boolean found = false;
+        for (OpenPart part : parts) {
+            Columns columns = part.batch.columns();
+            found |= columns.messageBytes() > Columns.MAX_MESSAGE_BYTES && sections.halve(columns);
+        }
+        return found;
     }
 
     /// Removes all parts, so that the request can be read again. The next parts get their own batches. So a resent
@@ -143,22 +187,32 @@ final class Reading implements PartTarget {
         ordinals.open(filled.stream().mapToInt(OpenPart::rows).sum());
         filled.forEach(part -> part.batch.columns().closePart(ordinals));
         ordinals.close();
-        List<Columns> columns = filled.stream().map(part -> part.batch.columns()).toList();
-        RequestName name = pending.identity().name(pending.request(), columns, times);
-        boolean isRecord = pending.request().record() != null;
+        keepSections(filled, times);
         for (OpenPart part : filled) {
             int rows = part.rows();
-            RequestName ofPart = name.ofPiece(part.piece);
-            if (isRecord) {
-                // Another gateway may split the record into other pieces.
-                part.batch.columns().nameRows(name.high(), name.low());
-            }
-            part.batch.columns().keepPart(ofPart.high(), ofPart.low());
             part.batch.add(pending, rows);
             Key key = part.batch.key();
             metrics.rowsReceived
                     .labelValues(metrics.tenant(key.tenant()), key.signal().label(), key.source())
                     .inc(rows);
+        }
+    }
+
+    private void keepSections(List<OpenPart> filled, RequestTimes.Precision times) {
+        RequestName given = pending.request().name();
+        boolean needsName = given != null || !filled.stream().allMatch(part -> part.batch.columns().partMatchesAlone());
+        // Rows that are recognised one by one need no entry for each resource in the window of requests.
+        boolean byResource = hasSections() && needsName;
+        List<Section> kept = byResource ? sections.all() : filled.stream().map(OpenPart::whole).toList();
+        List<SectionContent> contents = kept.stream().map(Section::content).toList();
+        RequestName name = needsName ? pending.identity().name(given, contents, byResource, times) : RequestName.NONE;
+        if (given != null && pending.request().record() != null) {
+            // Another gateway may split the record into other pieces.
+            filled.forEach(part -> part.batch.columns().nameRows(given.high(), given.low()));
+        }
+        for (int i = 0; i < kept.size(); i++) {
+            RequestName ofSection = name.ofPiece(kept.get(i).cuts());
+            kept.get(i).columns().keepSection(contents.get(i), ofSection.high(), ofSection.low());
         }
     }
 

@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
+import io.openwit.columnar.SectionContent;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
@@ -17,13 +17,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | the request has | its name is | so a repeat is |
 /// |---|---|---|
-/// | an `Idempotency-Key`, or a place in Kafka | made from that | recognised |
+/// | an `Idempotency-Key`, or a place in Kafka | made from that, and from its content if it has several [Sections] | recognised |
 /// | only rows that their content identifies, such as spans | none | recognised row by row |
-/// | exact times | none; or its content, if it has several parts | recognised as a whole |
+/// | exact times | none; or its content, if it has several sections or pieces | recognised as a whole |
 /// | coarse times | new | recognised if it was refused after some rows were taken, or its answer was lost |
 /// | no times | new | recognised if it was refused after some rows were taken |
 ///
-/// In the last two cases [UnacknowledgedRequests] passes the name on to the next equal request, once.
+/// In the last two cases [UnacknowledgedRequests] passes the name on to the next equal request, once. No name
+/// depends on the routes, so a repeat is recognised by each node that still has the same resources.
 ///
 /// Synchronised on itself: a worker names the rows, delivery threads report outcomes, and the door may report at any
 /// time that the client is gone.
@@ -53,33 +54,45 @@ final class RequestIdentity {
         this.unacknowledged = unacknowledged;
     }
 
-    /// Returns the name of the request's rows. Called once, when they have been read.
+    /// Returns the name of the request's rows. Called once, when they have been read, unless their content identifies
+    /// them all and the request has no given name.
     ///
-    /// @param parts for each part with rows, the columns in which it is the last part
+    /// @param given as [ExportRequest#name]
+    /// @param sections all rows of the request
+    /// @param byResource whether each resource has its own section
     /// @param times how well the times of the rows identify the request
-    RequestName name(ExportRequest request, List<Columns> parts, RequestTimes.Precision times) {
-        RequestName given = request.name();
+    RequestName name(
+            @Nullable RequestName given,
+            List<SectionContent> sections,
+            boolean byResource,
+            RequestTimes.Precision times) {
+        // The fingerprint of a single section covers all rows, so its name need not cover them.
+        boolean isWhole = sections.size() == 1;
         if (given != null) {
-            return given;
-        }
-        if (parts.stream().allMatch(Columns::partMatchesAlone)) {
-            return RequestName.NONE;
+            return isWhole || !byResource ? given : withContent(given, content(sections));
         }
         return switch (times) {
-            // A request with a single part needs no name, because the part's fingerprint covers all rows.
-            case EXACT -> parts.size() == 1 ? RequestName.NONE : content(parts);
-            case COARSE -> inheritedOrNew(content(parts), true);
-            case NONE -> inheritedOrNew(content(parts), false);
+            case EXACT -> isWhole ? RequestName.NONE : content(sections);
+            case COARSE -> inheritedOrNew(content(sections), true);
+            case NONE -> inheritedOrNew(content(sections), false);
         };
     }
 
-    private static RequestName content(List<Columns> parts) {
-        if (parts.size() == 1) {
-            return new RequestName(parts.getFirst().partContentHigh(), parts.getFirst().partContentLow());
+    private static RequestName content(List<SectionContent> sections) {
+        if (sections.size() == 1) {
+            return new RequestName(sections.getFirst().high(), sections.getFirst().low());
         }
         Fingerprint content = new Fingerprint(CONTENT_KEY);
-        parts.forEach(part -> content.add(part.partContentHigh(), part.partContentLow()));
+        sections.forEach(section -> content.add(section.high(), section.low()));
         return new RequestName(content.high(), content.low());
+    }
+
+    /// Two requests with one key are different if any resource differs, so none of their sections may match.
+    private static RequestName withContent(RequestName given, RequestName content) {
+        Fingerprint both = new Fingerprint(CONTENT_KEY);
+        both.add(given.high(), given.low());
+        both.add(content.high(), content.low());
+        return new RequestName(both.high(), both.low());
     }
 
     private synchronized RequestName inheritedOrNew(RequestName content, boolean haveTimes) {

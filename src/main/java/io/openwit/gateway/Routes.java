@@ -14,7 +14,9 @@ import java.util.function.Predicate;
 /// @param nodes the nodes in the order of `table`
 /// @param haveStandIns whether another node may take a batch that its own node does not answer. That needs a gateway
 ///     that follows the cluster
-public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns) {
+/// @param byResource whether a repeated request is recognised for each resource, because it may be divided among the
+///     nodes in another way than the original. Only the routes of [#lone] do without
+public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns, boolean byResource) {
     public Routes {
         nodes = List.copyOf(nodes);
         if (!table.nodes().equals(nodes.stream().map(Route::name).toList())) {
@@ -22,7 +24,17 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
         }
     }
 
-    /// Routes that never change.
+    /// Creates routes that recognise requests for each resource.
+    public Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns) {
+        this(table, nodes, haveStandIns, true);
+    }
+
+    /// The route of a standalone node that belongs to no cluster, and so keeps all rows that it receives.
+    public static Routes lone(String name, BatchConsumer node) {
+        return new Routes(new RoutingTable(List.of(name)), List.of(new Route(name, node)), false, false);
+    }
+
+    /// Routes that do not change while the gateway runs.
     public static Routes fixed(RoutingTable table, List<? extends BatchConsumer> nodes) {
         if (nodes.size() != table.nodes().size()) {
             throw new IllegalArgumentException(nodes.size() + " nodes for " + table.nodes().size() + " routes");

@@ -123,7 +123,10 @@ final class SizeLimitedReader {
         ReaderLimits smaller = whole;
         do {
             boolean hasLargeRow = reading.hasLargeRow();
-            if (reading.standApart()) {
+            // Narrower limits cut the sections elsewhere. So they apply only if a section does not fit by itself, which
+            // does not depend on the routes.
+            boolean hasHalved = reading.halveLargePieces();
+            if (reading.standApart() && !hasHalved) {
                 smaller = hasLargeRow
                         ? smaller.halved()
                         : smaller.withPartBytes(Math.max(smaller.maxPartBytes() / 2, 1));

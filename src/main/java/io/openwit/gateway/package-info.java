@@ -1,7 +1,7 @@
 /// Reads the requests of all doors into batches, and delivers the batches to ingest nodes.
 ///
 /// 1. [Gateway] is the interface for the doors. It authenticates a client, and takes its [ExportRequest].
-/// 2. A [Worker] reads the request. [Reading] divides its rows among the [Routes], and
+/// 2. A [Worker] reads the request. [Reading] divides its rows among the [Routes] and into [Sections], and
 ///    [RequestIdentity] decides which later request counts as its retry.
 /// 3. [OpenBatches] holds each [OpenBatch] of a worker, and seals it when it is full or old.
 /// 4. [NodeDelivery] sends the sealed batch, and [PendingRequest] answers the client.

@@ -15,7 +15,6 @@ import io.openwit.gateway.rules.TenantRules;
 import io.openwit.ingest.IngestNode;
 import io.openwit.model.ClusterView;
 import io.openwit.model.FingerprintKey;
-import io.openwit.model.RoutingTable;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.process.AccessWatch;
@@ -56,7 +55,7 @@ final class GatewayComponent {
             Rejects rejects,
             IngestNode node)
             throws CommandException {
-        Routes routes = Routes.fixed(new RoutingTable(List.of(node.node().value())), List.of(node));
+        Routes routes = Routes.lone(node.node().value(), node);
         return new GatewayComponent(
                 wiring,
                 tokens,

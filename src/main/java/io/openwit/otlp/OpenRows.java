@@ -61,7 +61,7 @@ final class OpenRows {
     /// At most [#BLOCK_BYTES], and smaller than any row that must be cut. So such a row has a block to itself.
     private final int maxBlockBytes;
 
-    /// A part that would exceed this weight with the next row gets no more rows.
+    /// A section that would exceed this weight with the next row gets no more rows.
     private final long maxFullBytes;
 
     /// Largest row of the current scope that fits in a message with its resource and scope.
@@ -91,6 +91,12 @@ final class OpenRows {
 
     /// Whether [#columns] are the ones for the current resource.
     private boolean isRouted;
+
+    /// The hash of the last resource that was routed. Undefined if [#columns] is null.
+    private long routedHash;
+
+    /// Length of the current resource's entry, with its rows.
+    private int entryBytes;
 
     private boolean scopeRead;
 
@@ -147,8 +153,11 @@ final class OpenRows {
     }
 
     /// Sets the resource of the following rows.
-    void resource(Signal signal, long resource, long url) throws MalformedRequestException {
+    ///
+    /// @param length length of the resource's entry, with its rows
+    void resource(Signal signal, long resource, long url, int length) throws MalformedRequestException {
         endScope();
+        entryBytes = length;
         envelope.readResource(signal, resource, url);
         isRouted = false;
         resourceStored = false;
@@ -194,7 +203,7 @@ final class OpenRows {
         if (!isRouted) {
             route();
         }
-        if (columns().partBytes() + weight + length > maxFullBytes) {
+        if (columns().sectionBytes() + weight + length > maxFullBytes) {
             endPiece();
         }
         if (!scopeRead) {
@@ -222,22 +231,30 @@ final class OpenRows {
 
     /// Finds the columns for the rows of the current resource.
     private void route() throws MalformedRequestException {
-        Columns chosen = target().columnsFor(envelope.resourceHash());
-        if (chosen != columns) {
-            moveTo(chosen);
+        long hash = envelope.resourceHash();
+        if (!target().hasSections()) {
+            Columns chosen = target().columnsFor(hash);
+            if (chosen != columns) {
+                moveTo(chosen);
+            }
+        } else if (columns == null || hash != routedHash) {
+            // A block never has rows of two sections, because rows can still be rejected when it is stored.
+            store();
+            moveTo(target().sectionFor(hash, maxFullBytes - entryBytes));
         }
+        routedHash = hash;
         isRouted = true;
         scopeRead = false;
     }
 
-    /// Begins a new piece of the part, unless the part is still empty.
+    /// Begins a new piece of the part, unless the section is still empty.
     private void endPiece() throws MalformedRequestException {
-        if (columns().partBytes() + weight == 0) {
+        if (columns().sectionBytes() + weight == 0) {
             return;
         }
         // The full piece must get its last rows before the next piece begins.
         store();
-        if (columns().partBytes() == 0) {
+        if (columns().sectionBytes() == 0) {
             return; // all its rows were rejected
         }
         moveTo(target().nextPiece(columns(), envelope.resourceHash()));

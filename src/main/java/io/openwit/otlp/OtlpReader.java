@@ -204,7 +204,7 @@ public final class OtlpReader {
 
     private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
         findEnvelope(signal, true, from, end);
-        rows.resource(signal, envelope, url);
+        rows.resource(signal, envelope, url, end - from);
         int at = firstRow;
         while (at < end) {
             long head = wire.head(at, end);

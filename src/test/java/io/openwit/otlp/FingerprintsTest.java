@@ -76,7 +76,7 @@ class FingerprintsTest {
         RowOrdinals ordinals = new RowOrdinals();
         ordinals.open(columns.rows());
         columns.closePart(ordinals);
-        columns.keepPart(0, nameLow);
+        columns.keepSection(columns.content(0, columns.rows()), 0, nameLow);
         return columns.seal(new Sealer()).header();
     }
 

@@ -38,7 +38,6 @@ import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.RoutingTable;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
@@ -177,7 +176,7 @@ public final class DoorFixture implements AutoCloseable {
             case BROKEN_TOKEN -> throw new IllegalStateException("broken on purpose");
             default -> Optional.empty();
         };
-        Routes routes = Routes.fixed(new RoutingTable(List.of("n1")), List.of(this::consume));
+        Routes routes = Routes.lone("n1", this::consume);
         gateway = new Gateway(
                 config,
                 tokens,
