@@ -6,6 +6,8 @@ import io.openwit.control.Routing.Fitness;
 import io.openwit.gateway.Route;
 import io.openwit.gateway.Routes;
 import io.openwit.model.BatchConsumer;
+import io.openwit.model.BatchHeader;
+import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
 import io.openwit.model.FingerprintKey;
@@ -13,7 +15,9 @@ import io.openwit.model.Member;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
+import io.openwit.model.Recogniser;
 import io.openwit.model.RoutingTable;
+import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -43,6 +48,7 @@ public final class ClusterRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
+    private final FormerOwners formerOwners;
     private final Wakeup wakeup = new Wakeup();
     private final Map<NodeId, Link> links = new TreeMap<>();
     private volatile @Nullable Routes routes;
@@ -57,6 +63,12 @@ public final class ClusterRoutes implements Stepper {
     /// The connection to one ingest node.
     public interface Connection {
         BatchConsumer consumer();
+
+        /// Asks the node which rows of a batch it has, as [Recogniser#recognise] describes. A connection that cannot
+        /// ask gives no answer.
+        default Future<Optional<RowMask>> recognise(BatchHeader header) {
+            return Recogniser.NO_ANSWER;
+        }
 
         /// Whether the node does not answer the requests of this gateway. Thread-safe, and asked for each batch.
         boolean isFailing();
@@ -75,10 +87,11 @@ public final class ClusterRoutes implements Stepper {
     /// @param alive whether gossip heard the node when it was looked at last
     private record Link(HostPort address, Connection connection, Route route, boolean alive) {}
 
-    public ClusterRoutes(Connector connector, Supplier<ClusterView> cluster, Telemetry telemetry) {
+    public ClusterRoutes(Connector connector, Supplier<ClusterView> cluster, Clocks clocks, Telemetry telemetry) {
         this.connector = connector;
         this.cluster = cluster;
         this.telemetry = telemetry;
+        formerOwners = new FormerOwners(clocks, telemetry.metrics());
     }
 
     /// The present routes; null until an ingest node takes rows.
@@ -108,6 +121,7 @@ public final class ClusterRoutes implements Stepper {
                 .collect(Collectors.toSet());
         Map<NodeId, Fitness> nodes = Routing.fitness(view, Routing.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
+        formerOwners.see(nodes, links.values().stream().filter(Link::alive).map(Link::connection).toList());
         Routing.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
         lost.forEach(connection -> connection.abandon("the node does not answer gossip"));
@@ -144,7 +158,7 @@ public final class ClusterRoutes implements Stepper {
                 known.connection().close();
             }
             Connection connection = connector.open(address.get(), member.node());
-            Route route = new Route(member.node().value(), connection.consumer(), connection::isFailing);
+            Route route = new Route(member.node().value(), formerOwners.around(connection), connection::isFailing);
             links.put(member.node(), new Link(address.get(), connection, route, sighting.alive()));
         }
         return lost;

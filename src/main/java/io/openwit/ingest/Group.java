@@ -61,7 +61,7 @@ final class Group {
     }
 
     private static Wal.Entry entry(PendingBatch pending, Judge judge) {
-        Judge.Verdict verdict = judge.judge(pending.batch().header());
+        Judge.Verdict verdict = judge.judge(pending.batch().header(), pending.batch().storedElsewhere());
         return new Wal.Entry(
                 pending.batch().header(), verdict.mask(), verdict.duplicates(), pending.batch().rows());
     }

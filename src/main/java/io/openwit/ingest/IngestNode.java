@@ -9,6 +9,8 @@ import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;
+import io.openwit.model.Recogniser;
+import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.SpanAttribute;
@@ -17,6 +19,8 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
 import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
@@ -29,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// [#consume] is thread-safe and blocks until the batch has its answer. [#writeLoop], [#keeper] and [#queueWatch] do
 /// the work, each on a thread of its own. After a failure of the WAL no batch is acknowledged, and `onPoison` is called
 /// once: the process has to end, because only a restart can find out what is durable.
-public final class IngestNode implements BatchConsumer, AutoCloseable {
+public final class IngestNode implements BatchConsumer, Recogniser, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(IngestNode.class.getName());
 
     private final IngestConfig config;
@@ -239,6 +243,15 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
         return Wal.maxFrameBytes(header, batch.rows().remaining());
     }
 
+    // --- questions
+
+    /// A node also answers while it drains or is full. It does not answer with `sync_on_write: false`: another node
+    /// would acknowledge rows that a power cut can still take from this one.
+    @Override
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        return config.syncOnWrite() ? writeLoop.ask(header) : NO_ANSWER;
+    }
+
     // --- identity
 
     public NodeId node() {
@@ -306,6 +319,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     /// Refuses new batches. Batches in the queue are still written. This is the first step of an orderly shutdown.
     public void stopAdmission() {
         closing = true;
+        writeLoop.endQuestions();
     }
 
     /// Writes the batches that wait, writes an end mark and releases the directory. Call it after all threads that step
@@ -313,6 +327,7 @@ public final class IngestNode implements BatchConsumer, AutoCloseable {
     @Override
     public void close() throws IOException {
         closing = true;
+        writeLoop.endQuestions();
         while (queue.bytes() > 0) {
             writeLoop.step();
         }

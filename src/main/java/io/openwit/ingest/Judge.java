@@ -1,6 +1,7 @@
 package io.openwit.ingest;
 
 import io.openwit.model.BatchHeader;
+import io.openwit.model.RowMask;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
@@ -13,6 +14,7 @@ import io.prometheus.metrics.core.datapoints.CounterDataPoint;
 import io.prometheus.metrics.core.datapoints.GaugeDataPoint;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
 
 /// Decides for each row whether it repeats an earlier row in the WAL. Batches are judged in WAL order, by the thread
 /// `wal-writer`.
@@ -20,6 +22,9 @@ import java.util.Arrays;
 /// If the fingerprint of a part is in the window of parts, all rows of the part are duplicates. Otherwise each row that
 /// can match alone is looked up in the window of rows. New fingerprints are added to the windows. They are removed
 /// again with [#withdraw] if their batch does not get into the WAL.
+///
+/// A row that another node has recognised is a duplicate too. Its part enters the window of parts, but the row does not
+/// enter the window of rows: [#learn] cannot tell it from other duplicates, and must fill the windows alike.
 final class Judge implements AutoCloseable {
     private static final String ROWS = "rows";
     private static final String REQUESTS = "requests";
@@ -161,7 +166,9 @@ final class Judge implements AutoCloseable {
     }
 
     /// Judges a batch and adds its new fingerprints to the windows. Call [#touch] before.
-    Verdict judge(BatchHeader header) {
+    ///
+    /// @param elsewhere the rows that other nodes have recognised
+    Verdict judge(BatchHeader header, RowMask elsewhere) {
         if (!config.dedups(header.tenant())) {
             return Verdict.ALL_NEW;
         }
@@ -180,7 +187,7 @@ final class Judge implements AutoCloseable {
                 }
                 duplicates += to - from;
             } else {
-                duplicates += judgeRows(header, from, to, mask);
+                duplicates += judgeRows(header, from, to, elsewhere, mask);
             }
             from = to;
         }
@@ -192,7 +199,7 @@ final class Judge implements AutoCloseable {
         return verdict;
     }
 
-    private int judgeRows(BatchHeader header, int from, int to, long[] mask) {
+    private int judgeRows(BatchHeader header, int from, int to, RowMask elsewhere, long[] mask) {
         int duplicates = 0;
         for (int run = from; run < to; run += RUN) {
             int end = Math.min(run + RUN, to);
@@ -200,13 +207,45 @@ final class Judge implements AutoCloseable {
                 touchRows(header, run, end);
             }
             for (int row = run; row < end; row++) {
-                if (header.matchesAlone(row) && !rows.add(header.fingerprintHigh(row), header.fingerprintLow(row))) {
+                if (elsewhere.contains(row) || isRepeated(header, row)) {
                     mask[row >>> 6] |= 1L << row;
                     duplicates++;
                 }
             }
         }
         return duplicates;
+    }
+
+    /// Whether the window has the row. If not, the row is added.
+    private boolean isRepeated(BatchHeader header, int row) {
+        return header.matchesAlone(row) && !rows.add(header.fingerprintHigh(row), header.fingerprintLow(row));
+    }
+
+    /// The rows of a batch that the windows have. Adds nothing to the windows.
+    RowMask recognise(BatchHeader header) {
+        if (!config.dedups(header.tenant())) {
+            return RowMask.NONE;
+        }
+        BitSet known = new BitSet();
+        int from = 0;
+        for (int part = 0; part < header.parts(); part++) {
+            int to = from + header.partRows(part);
+            if (header.partMatches(part) && parts.contains(header.partHigh(part), header.partLow(part))) {
+                known.set(from, to);
+            } else {
+                recogniseRows(header, from, to, known);
+            }
+            from = to;
+        }
+        return RowMask.of(known);
+    }
+
+    private void recogniseRows(BatchHeader header, int from, int to, BitSet known) {
+        for (int row = from; row < to; row++) {
+            if (header.matchesAlone(row) && rows.contains(header.fingerprintHigh(row), header.fingerprintLow(row))) {
+                known.set(row);
+            }
+        }
     }
 
     /// The present state of the windows.

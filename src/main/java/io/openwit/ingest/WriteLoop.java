@@ -3,6 +3,7 @@ package io.openwit.ingest;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;
+import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
@@ -15,6 +16,8 @@ import io.openwit.wal.WalClock;
 import io.openwit.wal.WalFullException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -37,6 +40,7 @@ final class WriteLoop implements Stepper {
     private final Telemetry telemetry;
     private final Runnable onPoison;
     private final Wakeup wakeup = new Wakeup();
+    private final Questions questions = new Questions();
     private final Group group;
     private long lastWriteNanos;
     private volatile boolean poisoned;
@@ -67,6 +71,18 @@ final class WriteLoop implements Stepper {
         wakeup.wake();
     }
 
+    /// Passes the question of a gateway to the writer. Thread-safe.
+    Future<Optional<RowMask>> ask(BatchHeader header) {
+        Future<Optional<RowMask>> answer = questions.add(header);
+        wakeup.wake();
+        return answer;
+    }
+
+    /// Leaves all open and later questions without an answer. Thread-safe.
+    void endQuestions() {
+        questions.close();
+    }
+
     boolean poisoned() {
         return poisoned;
     }
@@ -78,6 +94,7 @@ final class WriteLoop implements Stepper {
             return false;
         }
         try {
+            answerQuestions();
             queue.take(group);
             if (group.isEmpty()) {
                 judge.report();
@@ -95,6 +112,17 @@ final class WriteLoop implements Stepper {
     @Override
     public void awaitWork(long maxNanos) {
         wakeup.await(wal.hasEndMark() ? maxNanos : Math.min(maxNanos, IDLE_NANOS));
+    }
+
+    /// Runs between two groups, when every fingerprint in the windows belongs to a forced frame.
+    private void answerQuestions() {
+        if (questions.isEmpty()) {
+            return;
+        }
+        // A node that drains writes no group, and its fingerprints must expire nevertheless.
+        judge.moveTo(wal.stamp().logAgeNanos());
+        // The WAL of a replaced process may never reach storage.
+        questions.answer(header -> fencing.whyNot() == null ? Optional.of(judge.recognise(header)) : Optional.empty());
     }
 
     private void write() throws IOException {
@@ -199,6 +227,7 @@ final class WriteLoop implements Stepper {
 
     private void poison(Throwable cause) {
         poisoned = true;
+        endQuestions();
         LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop", cause);
         telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + cause);
         failAll();

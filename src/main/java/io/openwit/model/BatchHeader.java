@@ -276,6 +276,15 @@ public final class BatchHeader {
         return bytes.asReadOnlyBuffer().order(LITTLE_ENDIAN).rewind();
     }
 
+    /// An equal header that does not share its bytes with this one.
+    public BatchHeader copy() {
+        try {
+            return decode(ByteBuffer.allocate(encodedBytes()).put(encoded()).flip());
+        } catch (MalformedBatchException e) {
+            throw new IllegalStateException("the bytes of a header have changed", e);
+        }
+    }
+
     /// Writes the encoded bytes to `out` at its position.
     public void writeTo(ByteBuffer out) {
         int at = out.position();

@@ -79,7 +79,7 @@ record IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing
 
     private static IngestNodes ofCluster(Wiring wiring, IngestLinks links, Supplier<ClusterView> cluster)
             throws InterruptedException {
-        ClusterRoutes routes = new ClusterRoutes(links, cluster, wiring.telemetry());
+        ClusterRoutes routes = new ClusterRoutes(links, cluster, wiring.clocks(), wiring.telemetry());
         Runnable close = () -> {
             // If the loop does not end, it may still open connections. They end with the process.
             wiring.loops().stop(LOOP, wiring.stopTimeout());

@@ -231,6 +231,13 @@ public final class Metrics {
             "openwit_reroutes_total", "batches",
             "Batches that went to another ingest node than the one that knows the repeats of their rows, by reason",
             new Label("reason", "`node_out` (that node takes no work) or `no_answer`"));
+    public final Counter questions = counter(
+            "openwit_former_owner_questions_total", "questions",
+            "Questions to other ingest nodes whether they have rows of a batch, after resources may have moved",
+            new Label("result", "`answered`, or `unanswered`: retries of that node's rows are then stored again"));
+    public final Counter rowsFoundElsewhere = counter(
+            "openwit_former_owner_rows_total", "rows",
+            "Rows that another ingest node than their own has recognised as repeats");
     public final Gauge routedNodes = gauge(
             "openwit_routed_nodes", "nodes",
             "Ingest nodes to which this gateway sends new rows");

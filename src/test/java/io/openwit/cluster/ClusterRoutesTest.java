@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.config.HostPort;
-import io.openwit.gateway.Route;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchConsumer;
 import io.openwit.model.ClusterView;
@@ -20,6 +19,7 @@ import io.openwit.model.Outcome;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
+import io.openwit.wal.TestBatches;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ class ClusterRoutesTest {
     private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
     private final Map<String, FakeConnection> connections = new HashMap<>();
     private ClusterView cluster = view();
-    private final ClusterRoutes routes = new ClusterRoutes(this::connect, () -> cluster, telemetry);
+    private final ClusterRoutes routes = new ClusterRoutes(this::connect, () -> cluster, new ManualClocks(), telemetry);
 
     @Test
     void gatewayHasNoRoutesUntilAnIngestNodeIsReady() {
@@ -99,7 +99,9 @@ class ClusterRoutesTest {
         see(ingest("n1", 2, "elsewhere:50051", MemberState.READY));
 
         assertThat(connection("n1").isClosed).isTrue();
-        assertThat(routes.current().nodes()).extracting(Route::node).containsExactly(connection("elsewhere"));
+        assertThat(routed()).containsExactly("n1");
+        routes.current().nodes().getFirst().node().consume(TestBatches.of("a"));
+        assertThat(connection("elsewhere").batches).isEqualTo(1);
     }
 
     @Test
@@ -150,6 +152,7 @@ class ClusterRoutesTest {
         boolean isFailing;
         boolean isClosed;
         int abandoned;
+        int batches;
 
         @Override
         public BatchConsumer consumer() {
@@ -158,7 +161,8 @@ class ClusterRoutesTest {
 
         @Override
         public Outcome consume(Batch batch) {
-            throw new AssertionError("routing sends no batch");
+            batches++;
+            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
         }
 
         @Override

@@ -2,12 +2,15 @@ package io.openwit.ingest;
 
 import io.openwit.disk.Disk;
 import io.openwit.model.Batch;
+import io.openwit.model.BatchHeader;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;
+import io.openwit.model.RowMask;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.random.RandomGenerator;
 
 /// An ingest node without threads. The caller offers a batch, steps the writer and the keeper, and then reads the
@@ -57,6 +60,11 @@ public final class SteppedNode implements AutoCloseable {
     public Call offer(Batch batch) {
         PendingBatch pending = new PendingBatch(batch, clocks.monotonicNanos(), Thread.currentThread());
         return new Call(pending, Optional.ofNullable(node.offer(pending)));
+    }
+
+    /// Asks a question, which the next [#stepWriter] answers.
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        return node.recognise(header);
     }
 
     public boolean stepWriter() {

@@ -1,0 +1,142 @@
+package io.openwit.cluster;
+
+import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.control.Routing.Fitness;
+import io.openwit.model.Batch;
+import io.openwit.model.BatchConsumer;
+import io.openwit.model.BatchHeader;
+import io.openwit.model.Clocks;
+import io.openwit.model.NodeId;
+import io.openwit.model.Outcome;
+import io.openwit.model.RowMask;
+import io.openwit.model.TenantId;
+import io.openwit.telemetry.Metrics;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// Recognises the retries of rows whose resource has moved to another ingest node.
+///
+/// While a tenant is [Unsettled], the gateway asks all other living ingest nodes which rows of a batch they have, and
+/// sends their answers with the batch. A node that does not answer costs repeats, never rows.
+/// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
+///
+/// The thread `routing` calls [#see]. The consumers are thread-safe.
+final class FormerOwners {
+    /// How long a batch waits for all answers together.
+    static final Duration PATIENCE = Duration.ofSeconds(1);
+
+    private final Clocks clocks;
+    private final Metrics metrics;
+    private final Unsettled unsettled;
+    private Map<NodeId, Fitness> seen = Map.of();
+    private volatile List<Owner> living = List.of();
+
+    /// An ingest node that can be asked.
+    private static final class Owner {
+        final Connection connection;
+
+        /// The last question whose answer took longer than [#PATIENCE]. The node is not asked again before it has
+        /// ended, so that a node with a blocked disk does not hold up every batch of the other nodes.
+        volatile @Nullable Future<?> overdue;
+
+        Owner(Connection connection) {
+            this.connection = connection;
+        }
+
+        boolean mayBeAsked() {
+            Future<?> late = overdue;
+            return (late == null || late.isDone()) && !connection.isFailing();
+        }
+    }
+
+    private record Question(Owner owner, Future<Optional<RowMask>> answer) {}
+
+    FormerOwners(Clocks clocks, Metrics metrics) {
+        this.clocks = clocks;
+        this.metrics = metrics;
+        unsettled = new Unsettled(clocks);
+    }
+
+    /// Takes note of the ingest nodes. Call it before a table that follows from them takes effect.
+    ///
+    /// Any change of a node's fitness counts, also one that leaves this gateway's table as it is: another gateway may
+    /// have seen the next change already.
+    ///
+    /// @param connections to the nodes that gossip hears
+    void see(Map<NodeId, Fitness> nodes, List<Connection> connections) {
+        living = connections.stream().map(this::owner).toList();
+        if (!nodes.equals(seen)) {
+            seen = Map.copyOf(nodes);
+            unsettled.beginForAll();
+        }
+    }
+
+    private Owner owner(Connection connection) {
+        return living.stream()
+                .filter(known -> known.connection.equals(connection))
+                .findFirst()
+                .orElseGet(() -> new Owner(connection));
+    }
+
+    /// Sends batches over the connection, each with the rows that the other nodes have.
+    BatchConsumer around(Connection to) {
+        BatchConsumer node = to.consumer();
+        return batch -> {
+            TenantId tenant = batch.header().tenant();
+            Outcome outcome = node.consume(unsettled.contains(tenant) ? withAnswers(batch, to) : batch);
+            if (outcome instanceof Outcome.Unavailable || outcome instanceof Outcome.Throttled) {
+                // The batch may go to a stand-in next, while a retry of its rows comes here again.
+                unsettled.beginFor(tenant);
+            }
+            return outcome;
+        };
+    }
+
+    private Batch withAnswers(Batch batch, Connection to) {
+        List<Owner> others = living.stream().filter(owner -> !owner.connection.equals(to)).toList();
+        if (others.isEmpty()) {
+            return batch;
+        }
+        long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
+        // A question can outlast the batch, whose memory is reused.
+        BatchHeader header = batch.header().copy();
+        List<Question> questions = new ArrayList<>();
+        for (Owner owner : others) {
+            if (owner.mayBeAsked()) {
+                questions.add(new Question(owner, owner.connection.recognise(header)));
+            } else {
+                metrics.questions.labelValues("unanswered").inc();
+            }
+        }
+        RowMask elsewhere = RowMask.NONE;
+        for (Question question : questions) {
+            Optional<RowMask> answer = await(question, deadlineNanos);
+            metrics.questions.labelValues(answer.isPresent() ? "answered" : "unanswered").inc();
+            elsewhere = elsewhere.union(answer.orElse(RowMask.NONE));
+        }
+        metrics.rowsFoundElsewhere.inc(elsewhere.count());
+        return new Batch(batch.header(), batch.rows(), elsewhere);
+    }
+
+    private Optional<RowMask> await(Question question, long deadlineNanos) {
+        try {
+            return question.answer().get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            question.owner().overdue = question.answer();
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a question failed instead of ending without an answer", e);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.openwit.ingest;
+
+import io.openwit.model.BatchHeader;
+import io.openwit.model.Recogniser;
+import io.openwit.model.RowMask;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+
+/// The questions of gateways ([Recogniser]) that wait for the thread `wal-writer`. Synchronised on itself.
+final class Questions {
+    /// The most questions that wait. A further one gets no answer.
+    static final int MAX_WAITING = 8192;
+
+    /// The most bytes of headers that wait. A larger header may wait alone.
+    static final long MAX_BYTES = 16 << 20;
+
+    private List<Question> waiting = new ArrayList<>();
+    private long bytes;
+    private boolean closed;
+
+    /// Lets the writer skip the lock, because most of its steps find no question.
+    private volatile boolean isEmpty = true;
+
+    private record Question(BatchHeader header, CompletableFuture<Optional<RowMask>> answer) {}
+
+    synchronized Future<Optional<RowMask>> add(BatchHeader header) {
+        if (closed || waiting.size() == MAX_WAITING || (!isEmpty && bytes + header.encodedBytes() > MAX_BYTES)) {
+            return Recogniser.NO_ANSWER;
+        }
+        Question question = new Question(header, new CompletableFuture<>());
+        waiting.add(question);
+        bytes += header.encodedBytes();
+        isEmpty = false;
+        return question.answer();
+    }
+
+    boolean isEmpty() {
+        return isEmpty;
+    }
+
+    /// Answers the questions that wait. If `answers` throws, the remaining questions get no answer.
+    void answer(Function<BatchHeader, Optional<RowMask>> answers) {
+        List<Question> taken = take();
+        try {
+            taken.forEach(question -> question.answer().complete(answers.apply(question.header())));
+        } finally {
+            taken.forEach(question -> question.answer().complete(Optional.empty()));
+        }
+    }
+
+    /// Leaves the questions that wait, and all later ones, without an answer.
+    void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        answer(_ -> Optional.empty());
+    }
+
+    private synchronized List<Question> take() {
+        List<Question> taken = waiting;
+        waiting = new ArrayList<>();
+        bytes = 0;
+        isEmpty = true;
+        return taken;
+    }
+}
