@@ -69,7 +69,7 @@ public final class OwnState {
         return now == MemberState.READY && drain.drains() ? MemberState.DRAINING : now;
     }
 
-    /// 0 while the epoch is not known.
+    /// 0 while the start can still fail.
     public long epoch() {
         return epoch;
     }

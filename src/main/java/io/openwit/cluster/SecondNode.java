@@ -6,6 +6,8 @@ import io.openwit.model.Member;
 import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -16,15 +18,16 @@ public final class SecondNode {
 
     /// Refuses the start of this process if another one runs as the same node.
     ///
-    /// A process that joins the cluster asks each member directly before it adds the member to its view. So a member of
-    /// the first view runs at this moment. A node that comes back after a crash does not find its former self there,
-    /// although the others still take that one for alive. The other process has another data directory, because the
-    /// directory is locked.
+    /// A process that joins the cluster asks each member directly. So a node that comes back after a crash does not
+    /// find its former self, although the others still take that one for alive. The other process has another data
+    /// directory, because the directory is locked.
     ///
-    /// @param first the view of a process that has joined without an epoch
+    /// @param answered the other processes that have answered this one while it joined
     /// @param directory of this process
-    public static void check(ClusterView first, NodeId node, Path directory) throws CommandException {
-        Optional<Member> other = running(first, node, 0);
+    public static void check(List<Member> answered, NodeId node, Path directory) throws CommandException {
+        Optional<Member> other = answered.stream()
+                .filter(member -> member.node().equals(node) && hasPassedCheck(member))
+                .max(Comparator.comparingLong(Member::epoch));
         if (other.isPresent()) {
             throw CommandException.usage("node.id: another process runs as node " + node + ": it answers at "
                     + doors(other.get())
@@ -33,14 +36,19 @@ public final class SecondNode {
         }
     }
 
-    /// The later start that has replaced the start `epoch` of a node, in words; empty if there is none.
-    static Optional<String> later(ClusterView view, NodeId node, long epoch) {
-        return running(view, node, epoch)
-                .map(other -> "the cluster knows a later start of node " + node + ", which runs at " + doors(other));
+    /// A process opens its admin port after [#check]. It may then wait long without an epoch, as a gateway does for its
+    /// ingest nodes.
+    private static boolean hasPassedCheck(Member member) {
+        return member.epoch() > 0 || member.doors().containsKey("admin");
     }
 
-    private static Optional<Member> running(ClusterView view, NodeId node, long epoch) {
-        return view.find(node).filter(Sighting::alive).map(Sighting::member).filter(other -> other.epoch() > epoch);
+    /// The later start that has replaced the start `epoch` of a node, in words; empty if there is none.
+    static Optional<String> later(ClusterView view, NodeId node, long epoch) {
+        return view.find(node)
+                .filter(Sighting::alive)
+                .map(Sighting::member)
+                .filter(other -> other.epoch() > epoch)
+                .map(other -> "the cluster knows a later start of node " + node + ", which runs at " + doors(other));
     }
 
     /// The addresses of a process, such as `admin=n1:9600 bulk=n1:50051`.

@@ -81,7 +81,8 @@ final class ClusterComponent {
     /// @throws CommandException another process runs as the same node
     void refuseSecondNode() throws CommandException, InterruptedException {
         if (gossip.isPresent()) {
-            SecondNode.check(gossip.get().firstView(), wiring.get(ConfigKeys.NODE_ID_KEY), wiring.directory().path());
+            SecondNode.check(
+                    gossip.get().awaitOthers(), wiring.get(ConfigKeys.NODE_ID_KEY), wiring.directory().path());
         }
     }
 

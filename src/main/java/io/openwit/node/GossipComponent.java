@@ -10,6 +10,7 @@ import io.openwit.control.gossip.GossipConfig;
 import io.openwit.control.gossip.Membership;
 import io.openwit.control.gossip.SharedSecret;
 import io.openwit.model.ClusterView;
+import io.openwit.model.Member;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.process.CommandException;
@@ -131,10 +132,10 @@ final class GossipComponent {
         return membership.view();
     }
 
-    /// All members that have answered this node while it joined the cluster.
-    ClusterView firstView() throws InterruptedException {
+    /// The other processes that answer this one while it joins the cluster.
+    List<Member> awaitOthers() throws InterruptedException {
         membership.awaitMembers(FIRST_VIEW);
-        return membership.view();
+        return membership.others();
     }
 
     /// Tells the other members at once what has changed.

@@ -91,7 +91,7 @@ final class Startup {
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         openBulkDoor(ingest);
         Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
-        ingest.replacePredecessor();
+        replacePredecessor(cluster, ingest);
         if (cluster.canLead()) {
             startControl(cluster);
         }
@@ -101,7 +101,7 @@ final class Startup {
 
     private ClusterComponent gatewayNode() throws CommandException, IOException, InterruptedException {
         ClusterComponent cluster = joinCluster();
-        announceEpochOfClock(cluster);
+        cluster.refuseSecondNode();
         followDrain(cluster, Optional.empty());
         RefusedInput refused = openRefusedInput();
         openAdmin(cluster);
@@ -110,6 +110,7 @@ final class Startup {
         register(gateway, cluster, refused);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
         openClientDoors(cluster, gateway, refused);
+        replacePredecessor(cluster);
         return cluster;
     }
 
@@ -119,7 +120,7 @@ final class Startup {
         IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
         openAdmin(cluster);
         openBulkDoor(ingest);
-        ingest.replacePredecessor();
+        replacePredecessor(cluster, ingest);
         watchForSuccessor(cluster, ingest, Optional.empty());
         return cluster;
     }
@@ -127,21 +128,25 @@ final class Startup {
     private ClusterComponent storageNode() throws CommandException, IOException, InterruptedException {
         ClusterComponent cluster = joinCluster();
         startStorage(Optional.empty());
-        announceEpochOfClock(cluster);
+        cluster.refuseSecondNode();
         followDrain(cluster, Optional.empty());
         openAdmin(cluster);
+        replacePredecessor(cluster);
         return cluster;
     }
 
     private ClusterComponent controlNode() throws CommandException, IOException, InterruptedException {
         MetadataStart metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
-        announceEpochOfClock(cluster);
+        cluster.refuseSecondNode();
         followDrain(cluster, Optional.of(metadata.await()));
         openAdmin(cluster);
         if (cluster.canLead()) {
             // The admin port is open meanwhile, and shows the alarm.
             metadata.await().awaitPostgres();
+        }
+        replacePredecessor(cluster);
+        if (cluster.canLead()) {
             startControl(cluster);
         }
         return cluster;
@@ -160,9 +165,15 @@ final class Startup {
         return cluster;
     }
 
-    /// A node without a WAL takes its epoch from the clock.
-    private void announceEpochOfClock(ClusterComponent cluster) throws CommandException, InterruptedException {
-        cluster.refuseSecondNode();
+    /// Announces the epoch, from which on the members ignore earlier starts of this node. Called when the start cannot
+    /// fail any more, because an earlier start may only be paused.
+    private void replacePredecessor(ClusterComponent cluster, IngestComponent ingest) throws InterruptedException {
+        cluster.announceEpoch(ingest.node().epoch());
+        ingest.replacePredecessor();
+    }
+
+    /// The same for a node without a WAL, which takes its epoch from the clock.
+    private void replacePredecessor(ClusterComponent cluster) {
         cluster.announceEpoch(StartEpoch.ofClock(wiring.clocks()));
     }
 
@@ -191,7 +202,6 @@ final class Startup {
         cluster.state().countWaiting(ingest.node()::waiting);
         cluster.drain().onChange(ingest.node()::drain);
         cluster.drain().waitFor(ingest::isEmpty);
-        cluster.announceEpoch(ingest.node().epoch());
         followDrain(cluster, Optional.of(ingest.metadata()));
         return ingest;
     }

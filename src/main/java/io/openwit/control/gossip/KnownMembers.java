@@ -49,7 +49,7 @@ final class KnownMembers {
         if (known != null && !known.start().equals(start)) {
             long newest = known.member().epoch();
             if (member.epoch() < newest || member.epoch() == newest && known.alive()) {
-                // Every start has the epoch 0 until it has asked for its own.
+                // Every start has the epoch 0 until it cannot fail any more.
                 LOG.log(member.epoch() == 0 ? Level.FINE : Level.WARNING,
                         "an older start of a node is ignored: node={0} address={1} epoch={2} newest={3}",
                         new Object[] {member.node(), address, member.epoch(), newest});

@@ -18,6 +18,9 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +49,10 @@ public final class Membership {
     private final GossipTransport transport;
     private final int port;
     private final KnownMembers members;
+
+    /// What each other process that is alive says about itself, by the name of its start.
+    private final Map<String, Member> others = new ConcurrentHashMap<>();
+
     private final CountDownLatch synced = new CountDownLatch(1);
     private final String start;
     private volatile Member self;
@@ -161,8 +168,7 @@ public final class Membership {
         if (isAlone || !synced.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
             return;
         }
-        while (clocks.monotonicNanos() - end < 0
-                && members.view(start).members().stream().allMatch(known -> known.member().equals(self))) {
+        while (clocks.monotonicNanos() - end < 0 && others.isEmpty()) {
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
     }
@@ -186,6 +192,11 @@ public final class Membership {
     /// All members that this node knows, with itself.
     public ClusterView view() {
         return members.view(start);
+    }
+
+    /// The other processes that are alive. Unlike the [#view], this has all starts of a node.
+    public List<Member> others() {
+        return List.copyOf(others.values());
     }
 
     /// Says goodbye to the other members, and closes the port.
@@ -225,13 +236,16 @@ public final class Membership {
         public void onMembershipEvent(MembershipEvent event) {
             String id = event.member().id();
             if (event.isRemoved()) {
+                others.remove(id);
                 members.lost(id, "does not answer");
             } else if (event.isLeaving()) {
+                others.remove(id);
                 members.lost(id, "has left");
             } else if (event.newMetadata() != null) {
                 try {
-                    members.alive(
-                            MemberCodec.decode(event.newMetadata().duplicate()), id, event.member().address());
+                    Member member = MemberCodec.decode(event.newMetadata().duplicate());
+                    members.alive(member, id, event.member().address());
+                    others.put(id, member);
                 } catch (ProtocolException e) {
                     LOG.log(Level.WARNING, "a member is ignored, because it does not say what it is: address="
                             + event.member().address(), e);
