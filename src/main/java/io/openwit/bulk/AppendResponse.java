@@ -18,13 +18,19 @@ import io.openwit.model.Outcome.Unavailable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 
-/// What the ingest node sends: first its name and key, then an outcome for each batch, as `bulk.proto` says.
+/// What the ingest node sends: first its name and key, then a response to each request, as `bulk.proto` says.
 sealed interface AppendResponse {
     record Hello(NodeId node, FingerprintKey key) implements AppendResponse {}
 
     record Answer(Outcome outcome) implements AppendResponse {}
+
+    /// The answer to a question.
+    ///
+    /// @param mask an encoded [io.openwit.model.RowMask]
+    record Recognised(ByteBuffer mask) implements AppendResponse {}
 
     /// Longer texts are cut, so that a response stays a small message.
     int MAX_TEXT_CHARS = 4096;
@@ -74,6 +80,10 @@ sealed interface AppendResponse {
                 out.writeString(1, cut(detail));
                 yield 5;
             }
+            case Recognised(ByteBuffer mask) -> {
+                out.writeByteBuffer(1, mask.slice());
+                yield 6;
+            }
         };
     }
 
@@ -89,6 +99,7 @@ sealed interface AppendResponse {
                     case 3 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(rejected(nested(in)));
                     case 4 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(throttled(nested(in)));
                     case 5 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(unavailable(nested(in)));
+                    case 6 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = recognised(nested(in));
                     default -> in.skipField(tag);
                 }
             }
@@ -174,6 +185,17 @@ sealed interface AppendResponse {
             }
         }
         return new Unavailable(detail);
+    }
+
+    private static Recognised recognised(CodedInputStream in) throws IOException {
+        ByteBuffer mask = ByteBuffer.allocate(0);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> mask = in.readByteBuffer();
+                default -> in.skipField(tag);
+            }
+        }
+        return new Recognised(mask);
     }
 
     private static int number(Refusal refusal) {

@@ -8,6 +8,7 @@ import io.openwit.bulk.AppendResponse.Hello;
 import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchConsumer;
+import io.openwit.model.BatchHeader;
 import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
@@ -17,13 +18,17 @@ import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.Recogniser;
+import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
@@ -32,14 +37,14 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Sends batches to one ingest node over one gRPC stream.
+/// Sends batches to one ingest node over one gRPC stream, and questions over another.
 ///
 /// When the stream has ended, the next batch or the next [#step] opens another one. Between attempts there is a random
 /// pause, which doubles with every failure. During the pause each batch is answered *Unavailable* at once.
 ///
-/// [#consume] is thread-safe. [#step] and [#awaitWork] belong to one thread, which keeps the node connected while no
-/// batch is sent.
-public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
+/// [#consume] and [#recognise] are thread-safe. [#step] and [#awaitWork] belong to one thread, which keeps the node
+/// connected while no batch is sent.
+public final class BulkClient implements BatchConsumer, Recogniser, Stepper, AutoCloseable {
     /// After this much silence a ping probes the connection.
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
@@ -62,6 +67,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
     private final Telemetry telemetry;
     private final RandomGenerator random;
     private final ManagedChannel channel;
+    private final QuestionClient questions;
     private final NodeHealth health;
     private final HangWatch hangs;
     private final Duration helloTimeout;
@@ -121,6 +127,13 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .disableRetry()
                 .build();
+        questions = new QuestionClient(channel, config.address());
+    }
+
+    /// Gives no answer while the node is not connected.
+    @Override
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        return connected() ? questions.recognise(header) : NO_ANSWER;
     }
 
     @Override
@@ -352,7 +365,8 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
         channel.resetConnectBackoff();
         ClientStream fresh = newStream();
         try {
-            Hello said = fresh.open(headers(), config.connectTimeout());
+            Metadata headers = headers();
+            Hello said = fresh.open(BulkMethod.copy(headers), config.connectTimeout());
             if (config.node().isPresent() && !config.node().get().equals(said.node())) {
                 String why = config.address() + " is ingest node " + said.node() + " and not " + config.node().get()
                         + ": set networking.advertise_address and ingest_node.bind of " + config.node().get()
@@ -360,6 +374,7 @@ public final class BulkClient implements BatchConsumer, Stepper, AutoCloseable {
                 fresh.giveUp(why);
                 throw new StreamFailedException(why);
             }
+            questions.reconnected(headers);
             connected(fresh, said);
             return fresh;
         } catch (StreamFailedException | UncheckedIOException e) {

@@ -7,14 +7,16 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.model.Batch;
+import io.openwit.model.BatchHeader;
 import io.openwit.model.GrpcMethod;
 import io.openwit.model.MalformedBatchException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.function.Function;
 
-/// The gRPC method `openwit.bulk.v1.Bulk/Append`, for both ends.
+/// The gRPC methods `Append` and `Recognise` of `openwit.bulk.v1.Bulk`, for both ends.
 final class BulkMethod {
     static final String SERVICE = GrpcMethod.APPEND_BATCHES.service();
     static final int WINDOW_BYTES = 8 << 20;
@@ -38,21 +40,8 @@ final class BulkMethod {
         }
     };
 
-    /// A gateway sends batches.
-    static final MethodDescriptor<Batch, AppendResponse> CLIENT = method(new Marshaller<Batch>() {
-        @Override
-        public InputStream stream(Batch batch) {
-            return AppendRequest.encode(batch);
-        }
-
-        @Override
-        public Batch parse(InputStream stream) {
-            throw new IllegalStateException("a client parses no request");
-        }
-    });
-
     /// An ingest node takes a message's bytes as they are. Another thread decodes them.
-    static final MethodDescriptor<byte[], AppendResponse> SERVER = method(new Marshaller<byte[]>() {
+    private static final Marshaller<byte[]> BYTES = new Marshaller<>() {
         @Override
         public InputStream stream(byte[] message) {
             return new ByteArrayInputStream(message);
@@ -62,14 +51,43 @@ final class BulkMethod {
         public byte[] parse(InputStream stream) {
             return readAll(stream);
         }
-    });
+    };
+
+    static final MethodDescriptor<Batch, AppendResponse> CLIENT =
+            method(GrpcMethod.APPEND_BATCHES, sending(AppendRequest::encode));
+    static final MethodDescriptor<byte[], AppendResponse> SERVER = method(GrpcMethod.APPEND_BATCHES, BYTES);
+
+    static final MethodDescriptor<BatchHeader, AppendResponse> QUESTIONS_CLIENT =
+            method(GrpcMethod.RECOGNISE_ROWS, sending(AppendRequest::encodeQuestion));
+    static final MethodDescriptor<byte[], AppendResponse> QUESTIONS_SERVER = method(GrpcMethod.RECOGNISE_ROWS, BYTES);
 
     private BulkMethod() {}
 
-    private static <T> MethodDescriptor<T, AppendResponse> method(Marshaller<T> requests) {
+    /// Metadata for one call, which takes it over and changes it.
+    static Metadata copy(Metadata headers) {
+        Metadata copy = new Metadata();
+        copy.merge(headers);
+        return copy;
+    }
+
+    private static <T> Marshaller<T> sending(Function<T, InputStream> encoder) {
+        return new Marshaller<>() {
+            @Override
+            public InputStream stream(T request) {
+                return encoder.apply(request);
+            }
+
+            @Override
+            public T parse(InputStream stream) {
+                throw new IllegalStateException("a client parses no request");
+            }
+        };
+    }
+
+    private static <T> MethodDescriptor<T, AppendResponse> method(GrpcMethod name, Marshaller<T> requests) {
         return MethodDescriptor.<T, AppendResponse>newBuilder()
                 .setType(MethodType.BIDI_STREAMING)
-                .setFullMethodName(GrpcMethod.APPEND_BATCHES.fullName())
+                .setFullMethodName(name.fullName())
                 .setRequestMarshaller(requests)
                 .setResponseMarshaller(RESPONSES)
                 .build();

@@ -5,27 +5,38 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
+import io.openwit.bulk.AppendResponse.Answer;
 import io.openwit.bulk.AppendResponse.Hello;
+import io.openwit.bulk.AppendResponse.Recognised;
 import io.openwit.model.BatchConsumer;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
+import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.Recogniser;
+import io.openwit.model.RowMask;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.ServerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Thread-safe.
+/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their questions go to a
+/// [Recogniser]. Thread-safe.
 ///
 /// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
 /// before any message is read.
@@ -37,21 +48,21 @@ public final class BulkServer implements AutoCloseable {
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the ingest node is stopping");
     private static final Status REVOKED =
             Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
+    private static final AppendResponse NO_ANSWER = new Answer(new Unavailable("the node does not answer questions"));
 
     private static final Duration MIN_KEEP_ALIVE = Duration.ofSeconds(5);
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LAST_WAIT = Duration.ofSeconds(1);
     private static final int MAX_METADATA_BYTES = 8 << 10;
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
+    private static final long MAX_QUESTION_BYTES = 8 << 20;
     private static final int MAX_RESETS = 200;
     private static final int MAX_RESETS_SECONDS = 30;
 
-    private final BatchConsumer consumer;
     private final Predicate<String> nodeToken;
     private final Executor virtualThreads;
     private final Telemetry telemetry;
     private final Hello hello;
-    private final ReadBudget budget;
     private final Server server;
     private final Set<ServerStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean draining;
@@ -64,21 +75,26 @@ public final class BulkServer implements AutoCloseable {
             NodeId node,
             FingerprintKey key,
             BatchConsumer consumer,
+            Recogniser recogniser,
             Predicate<String> nodeToken,
             Telemetry telemetry,
             Executor virtualThreads) {
-        this.consumer = consumer;
         this.nodeToken = nodeToken;
         this.virtualThreads = virtualThreads;
         this.telemetry = telemetry;
         hello = new Hello(node, key);
-        budget = new ReadBudget(config.maxQueuedBytes(), telemetry.metrics());
+        ServerCallHandler<byte[], AppendResponse> batches = serving(
+                message -> new Answer(consumer.consume(AppendRequest.decode(message))), config.maxQueuedBytes());
+        // Questions have room of their own, because resources move away from a node when its queue is full.
+        ServerCallHandler<byte[], AppendResponse> questions = serving(
+                message -> answer(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
         ServerCredentials credentials = config.tls()
                 .map(tls -> tls.forGrpc(DOOR, telemetry.audit()))
                 .orElseGet(InsecureServerCredentials::create);
         server = NettyServerBuilder.forAddress(new InetSocketAddress(config.bind(), config.port()), credentials)
                 .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
-                        .addMethod(BulkMethod.SERVER, this::open)
+                        .addMethod(BulkMethod.SERVER, batches)
+                        .addMethod(BulkMethod.QUESTIONS_SERVER, questions)
                         .build())
                 .executor(virtualThreads)
                 .flowControlWindow(BulkMethod.WINDOW_BYTES)
@@ -126,7 +142,30 @@ public final class BulkServer implements AutoCloseable {
         close(Duration.ZERO);
     }
 
-    private ServerCall.Listener<byte[]> open(ServerCall<byte[], AppendResponse> call, Metadata headers) {
+    /// @param maxQueuedBytes the size of the requests without a response, over all streams of this service
+    private ServerCallHandler<byte[], AppendResponse> serving(ServerStream.Service service, long maxQueuedBytes) {
+        ReadBudget budget = new ReadBudget(maxQueuedBytes, telemetry.metrics());
+        return (call, headers) -> open(call, headers, service, budget);
+    }
+
+    private static AppendResponse answer(Future<Optional<RowMask>> question) {
+        try {
+            return question.get()
+                    .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
+                    .orElse(NO_ANSWER);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return NO_ANSWER;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a question failed instead of ending without an answer", e);
+        }
+    }
+
+    private ServerCall.Listener<byte[]> open(
+            ServerCall<byte[], AppendResponse> call,
+            Metadata headers,
+            ServerStream.Service service,
+            ReadBudget budget) {
         boolean certified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
         String token = token(headers);
         BooleanSupplier hasAccess = () -> certified || nodeToken.test(token);
@@ -137,7 +176,7 @@ public final class BulkServer implements AutoCloseable {
             return new ServerCall.Listener<>() {};
         }
         ServerStream stream = new ServerStream(
-                call, client, hasAccess, consumer, virtualThreads, budget, telemetry.alarms(), streams::remove);
+                call, client, hasAccess, service, virtualThreads, budget, telemetry.alarms(), streams::remove);
         streams.add(stream);
         stream.begin(hello);
         if (draining) {

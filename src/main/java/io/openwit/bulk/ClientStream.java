@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.bulk.AppendResponse.Answer;
 import io.openwit.bulk.AppendResponse.Hello;
+import io.openwit.bulk.AppendResponse.Recognised;
 import io.openwit.fairness.FairLine;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
@@ -184,6 +185,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
                 }
             }
             case Answer(Outcome outcome) -> answered(outcome);
+            case Recognised _ -> giveUp("protocol error: the answer to a question");
         }
         call.request(1);
     }

@@ -5,9 +5,7 @@ import io.grpc.Status;
 import io.openwit.bulk.AnsweredStream.Slot;
 import io.openwit.bulk.AppendResponse.Answer;
 import io.openwit.bulk.AppendResponse.Hello;
-import io.openwit.model.BatchConsumer;
 import io.openwit.model.MalformedBatchException;
-import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Unavailable;
@@ -21,14 +19,14 @@ import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// One gateway's stream at the ingest node. Its batches are consumed in parallel, and answered in the order in which
-/// they arrived. No more are read while the [ReadBudget] has no room.
+/// One gateway's stream at the ingest node. Its batches or questions are served in parallel, and answered in the order
+/// in which they arrived. No more are read while the [ReadBudget] has no room.
 final class ServerStream extends ServerCall.Listener<byte[]> {
     private static final Logger LOG = Logger.getLogger(ServerStream.class.getName());
 
     private final AnsweredStream<AppendResponse> answers;
     private final BooleanSupplier hasAccess;
-    private final BatchConsumer consumer;
+    private final Service service;
     private final Executor virtualThreads;
     private final ReadBudget budget;
     private final Alarms alarms;
@@ -38,6 +36,12 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
 
     private final Consumer<ServerStream> onEnd;
 
+    /// Decodes a request and returns its response. Blocks the calling thread, which is a virtual thread.
+    @FunctionalInterface
+    interface Service {
+        AppendResponse respond(byte[] message) throws MalformedBatchException;
+    }
+
     /// @param client the gateway's address
     /// @param hasAccess whether the token or certificate of the gateway is valid
     /// @param onEnd called once, when the stream has ended
@@ -45,14 +49,14 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
             ServerCall<byte[], AppendResponse> call,
             String client,
             BooleanSupplier hasAccess,
-            BatchConsumer consumer,
+            Service service,
             Executor virtualThreads,
             ReadBudget budget,
             Alarms alarms,
             Consumer<ServerStream> onEnd) {
         answers = new AnsweredStream<>(call, () -> budget.admits(this));
         this.hasAccess = hasAccess;
-        this.consumer = consumer;
+        this.service = service;
         this.virtualThreads = virtualThreads;
         this.budget = budget;
         this.alarms = alarms;
@@ -95,15 +99,15 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
         budget.take(message.length);
         Slot<AppendResponse> slot = answers.arrived();
         try {
-            virtualThreads.execute(() -> settle(slot, consume(message), message.length));
+            virtualThreads.execute(() -> settle(slot, respond(message), message.length));
         } catch (RejectedExecutionException e) {
-            settle(slot, new Unavailable("the ingest node is stopping"), message.length);
+            settle(slot, new Answer(new Unavailable("the ingest node is stopping")), message.length);
         }
         answers.copied();
     }
 
-    private void settle(Slot<AppendResponse> slot, Outcome outcome, long bytes) {
-        answers.answer(slot, new Answer(outcome));
+    private void settle(Slot<AppendResponse> slot, AppendResponse response, long bytes) {
+        answers.answer(slot, response);
         budget.give(bytes);
     }
 
@@ -128,22 +132,22 @@ final class ServerStream extends ServerCall.Listener<byte[]> {
         onEnd.accept(this);
     }
 
-    private Outcome consume(byte[] message) {
+    private AppendResponse respond(byte[] message) {
         try {
-            return consumer.consume(AppendRequest.decode(message));
+            return service.respond(message);
         } catch (UnknownVersionException e) {
             // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
             String why = "gateway and ingest node are of different releases: " + e.getMessage();
             String gateway = "gateway " + client;
             alarms.raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway,
                     gateway + ": " + why + "; upgrade the older of them");
-            return new Unavailable(why);
+            return new Answer(new Unavailable(why));
         } catch (MalformedBatchException e) {
-            return new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()));
+            return new Answer(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
         } catch (RuntimeException | Error e) {
             // The gateway waits for an answer to this batch and to those after it, so a failure needs one too.
             LOG.log(Level.SEVERE, "batch not taken: bytes=" + message.length, e);
-            return new Unavailable("the ingest node failed to take the batch");
+            return new Answer(new Unavailable("the ingest node failed to take the batch"));
         }
     }
 }

@@ -39,6 +39,11 @@ public enum GrpcMethod {
             "ingest_node.port",
             "Gateways, with a token of `ingest_node.tokens_file` or a certificate if the node asks for one.",
             "A stream of sealed batches. Each is answered when it is in the WAL, or refused."),
+    RECOGNISE_ROWS(
+            "openwit.bulk.v1.Bulk", "Recognise",
+            "ingest_node.port",
+            "As for the stream of sealed batches.",
+            "A stream of headers of batches. Each is answered with the rows that the node has already."),
     FLIGHT_PUT(
             "arrow.flight.protocol.FlightService", "DoPut",
             "storage_node.flight.bind_addr",

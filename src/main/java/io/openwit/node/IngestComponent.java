@@ -184,6 +184,7 @@ final class IngestComponent {
                 wal.node(),
                 node.fingerprintKey(),
                 node,
+                node,
                 gateways,
                 wiring.telemetry(),
                 wiring.virtualThreads());

@@ -6,8 +6,10 @@ import io.openwit.cluster.ClusterRoutes;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.model.BatchConsumer;
+import io.openwit.model.BatchHeader;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
+import io.openwit.model.RowMask;
 import io.openwit.process.CommandException;
 import io.openwit.process.Loops;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 /// The connections of a gateway to its ingest nodes, each with a thread that keeps it open. Called by one thread at a
@@ -110,6 +113,11 @@ final class IngestLinks implements ClusterRoutes.Connector {
         @Override
         public BatchConsumer consumer() {
             return client;
+        }
+
+        @Override
+        public Future<Optional<RowMask>> recognise(BatchHeader header) {
+            return client.recognise(header);
         }
 
         @Override

@@ -25,6 +25,7 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.Recogniser;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Telemetry;
@@ -460,6 +461,7 @@ class BulkTest {
                     awaitLatch(release);
                     return new Accepted(1, 0, 0, "");
                 },
+                _ -> Recogniser.NO_ANSWER,
                 TOKEN::equals,
                 telemetry,
                 threads);
@@ -573,7 +575,8 @@ class BulkTest {
     private BulkServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
             throws Exception {
         BulkServer server = new BulkServer(
-                BulkServerConfig.of("127.0.0.1", port), NODE, KEY, consumer, token, telemetry, threads);
+                BulkServerConfig.of("127.0.0.1", port), NODE, KEY, consumer, _ -> Recogniser.NO_ANSWER, token,
+                telemetry, threads);
         open.add(server);
         return server.start();
     }

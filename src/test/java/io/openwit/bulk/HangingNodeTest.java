@@ -14,6 +14,7 @@ import io.openwit.model.NodeId;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.Recogniser;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Telemetry;
@@ -72,7 +73,7 @@ class HangingNodeTest {
                 Thread.currentThread().interrupt();
             }
             return new Accepted(1, 0, 0, "");
-        }, _ -> true, telemetry, threads).start();
+        }, _ -> Recogniser.NO_ANSWER, _ -> true, telemetry, threads).start();
         network = new CutProxy(server.port());
     }
 
