@@ -164,7 +164,8 @@ processing:
     # row fingerprints that are remembered at most; beyond it the oldest are forgotten early, and counted; by default as
     # many as fit into memory.max_memory_gb, up to 8,388,608
     max_entries: ""
-    # fingerprints of whole requests that are remembered at most; by default half as many as those of rows
+    # fingerprints of requests that are remembered at most; through a gateway or in a cluster, a request takes up to one
+    # for each resource; by default half as many as those of rows
     max_requests: ""
     # seconds for which a request's fingerprint is remembered; time while the node is stopped does not count
     request_window_seconds: 3600

@@ -222,7 +222,8 @@ public final class ConfigKeys {
                     + " default as many as fit into memory.max_memory_gb, up to 8,388,608");
     public static final ConfigKey<Optional<Integer>> DEDUP_MAX_REQUESTS = key(
             "processing.dedup.max_requests", optional(integer(1024, 1 << 28)), Optional.empty(),
-            "fingerprints of whole requests that are remembered at most; by default half as many as those of rows");
+            "fingerprints of requests that are remembered at most; through a gateway or in a cluster, a request takes"
+                    + " up to one for each resource; by default half as many as those of rows");
     public static final ConfigKey<Integer> DEDUP_REQUEST_WINDOW_SECONDS = key(
             "processing.dedup.request_window_seconds", integer(1, 604_800), 3600,
             "seconds for which a request's fingerprint is remembered; time while the node is stopped does not count");

@@ -117,7 +117,8 @@ public enum Alarm {
             "dedup-window-full",
             "A dedup window evicts fingerprints before their time, so a late repeat may be stored again.",
             "Raise `processing.dedup.max_entries` or `processing.dedup.max_requests`."
-                    + " `openwit_dedup_evicted_early_total` shows which window is full."),
+                    + " `openwit_dedup_evicted_early_total` shows which window is full. Through a gateway or in a"
+                    + " cluster, a request takes up to one fingerprint for each resource."),
     EMBEDDED_POSTGRES(
             "embedded-postgres",
             "The embedded Postgres did not start. Rows are still accepted, but batches cannot be looked up.",
