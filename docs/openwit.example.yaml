@@ -316,7 +316,8 @@ control_plane:
       queue_depth_warning: 1000
       # waiting requests at which an ingest node gets no new work, until it has half as many; 0 for no limit
       queue_depth_critical: 10000
-      # percentage of its buffers in use at which an ingest node gets no new work, until it uses 15 points less
+      # percentage of a buffer, its WAL or its disk in use at which an ingest node gets no new work, until it uses 15
+      # points less
       memory_usage_percent: 85
 
 networking:

@@ -203,12 +203,19 @@ public final class ClusterRoutes implements Stepper {
         Routes fresh = new Routes(
                 table,
                 table.nodes().stream().map(name -> route(new NodeId(name))).toList(),
-                true);
+                true,
+                true,
+                table.nodes().stream()
+                        .filter(name -> nodes.get(new NodeId(name)) == Fitness.FULL)
+                        .collect(Collectors.toSet()));
         Routes before = routes;
         if (fresh.equals(before)) {
             return;
         }
         routes = fresh;
+        if (before != null && before.nodes().equals(fresh.nodes())) {
+            return;
+        }
         telemetry.metrics().routedNodes.set(table.nodes().size());
         if (before != null && !before.table().equals(table)) {
             telemetry.metrics().routingChanges.inc();

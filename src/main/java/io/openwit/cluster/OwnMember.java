@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
 /// What this process says about itself to the other members of the cluster. Thread-safe.
@@ -28,24 +27,16 @@ public final class OwnMember {
     private final Config config;
     private final OwnState own;
     private final Supplier<Map<String, String>> openDoors;
-    private final DoubleSupplier usedShare;
     private final Clocks clocks;
 
     /// Guarded by `this`.
     private boolean isFull;
 
     /// @param openDoors maps the name of each open door to its HOST:PORT
-    /// @param usedShare how much of the fullest buffer is in use, 0 to 1
-    public OwnMember(
-            Config config,
-            OwnState own,
-            Supplier<Map<String, String>> openDoors,
-            DoubleSupplier usedShare,
-            Clocks clocks) {
+    public OwnMember(Config config, OwnState own, Supplier<Map<String, String>> openDoors, Clocks clocks) {
         this.config = config;
         this.own = own;
         this.openDoors = openDoors;
-        this.usedShare = usedShare;
         this.clocks = clocks;
     }
 
@@ -107,7 +98,7 @@ public final class OwnMember {
     /// The free share of the fullest buffer, in steps of 5, so that it is not announced all the time. A full node says
     /// 0.
     private synchronized int capacity() {
-        int usedPercent = Math.clamp((long) Math.floor(usedShare.getAsDouble() * 20) * 5, 0, Member.IDLE);
+        int usedPercent = Math.clamp((long) Math.floor(own.usedShare() * 20) * 5, 0, Member.IDLE);
         isFull = Thresholds.OWN.isFull(usedPercent, 0, isFull);
         return isFull ? 0 : Member.IDLE - usedPercent;
     }

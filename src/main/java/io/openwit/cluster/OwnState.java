@@ -5,14 +5,16 @@ import io.openwit.model.RoutingPlan;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/// The state of this process as a member: starting, ready, draining or leaving, and how much work waits. The components
-/// register here when they have started. Thread-safe.
+/// The state of this process as a member: starting, ready, draining or leaving, how much work waits, and how full it is.
+/// The components register here when they have started. Thread-safe.
 public final class OwnState {
     private final Drain drain;
     private final List<IntSupplier> queues = new CopyOnWriteArrayList<>();
+    private final List<DoubleSupplier> buffers = new CopyOnWriteArrayList<>();
     private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
     private volatile Supplier<RoutingPlan> plan = () -> RoutingPlan.NONE;
     private volatile long epoch;
@@ -27,6 +29,13 @@ public final class OwnState {
     /// Adds a count of requests or batches that have no answer yet.
     public void countWaiting(IntSupplier queue) {
         queues.add(queue);
+    }
+
+    /// Adds a buffer that refuses work when it is full, such as the WAL.
+    ///
+    /// @param usedShare how much of the buffer is in use, 0 to 1
+    public void countUse(DoubleSupplier usedShare) {
+        buffers.add(usedShare);
     }
 
     /// Adds a listener that is told whether the node takes work.
@@ -81,6 +90,11 @@ public final class OwnState {
             return drain.isEmpty() ? 0 : Math.max(1, waiting);
         }
         return waiting;
+    }
+
+    /// How much of the fullest buffer is in use, 0 to 1.
+    double usedShare() {
+        return buffers.stream().mapToDouble(DoubleSupplier::getAsDouble).max().orElse(0);
     }
 
     RoutingPlan plan() {

@@ -397,7 +397,8 @@ public final class ConfigKeys {
             "waiting requests at which an ingest node gets no new work, until it has half as many; 0 for no limit");
     public static final ConfigKey<Integer> MEMORY_PERCENT = key(
             "control_plane.monitoring.thresholds.memory_usage_percent", integer(1, 100), 85,
-            "percentage of its buffers in use at which an ingest node gets no new work, until it uses 15 points less");
+            "percentage of a buffer, its WAL or its disk in use at which an ingest node gets no new work, until it uses"
+                    + " 15 points less");
 
     public static final ConfigKey<Optional<HostPort>> GOSSIP_LISTEN = key(
             "networking.gossip.listen_addr", optional(HOST_PORT), Optional.empty(),

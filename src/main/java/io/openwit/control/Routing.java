@@ -8,6 +8,7 @@ import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.RoutingTable;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -24,11 +25,11 @@ public final class Routing {
 
     private Routing() {}
 
-    /// How well a node can take new rows, the best first. Only the nodes of the best class that has any are used. So
-    /// the last node is never left out.
+    /// How well a node can take new rows, the best first. The nodes of the best class that has any are used. So the
+    /// last node is never left out.
     public enum Fitness {
         FREE,
-        /// Its buffers are full, or the control plane has found it overloaded. It refuses a part of the rows.
+        /// A buffer, its WAL or its disk is nearly full, or the control plane has found it overloaded.
         FULL,
         /// Gossip does not hear it, but the gateway may still reach it: the network may lose only gossip's packets.
         LOST,
@@ -78,11 +79,17 @@ public final class Routing {
 
     /// The table with the fittest nodes, which all have equal weights.
     ///
+    /// Full nodes stay in the table while they outnumber the free ones. Otherwise the last free node would get the rows
+    /// of all, and be full next. A batch that a full node refuses goes to a free one all the same.
+    ///
     /// @return empty if there is no node that could take rows. Then the table before stays in force
     public static Optional<RoutingTable> table(Map<NodeId, Fitness> nodes) {
+        boolean areMostFull = Collections.frequency(nodes.values(), Fitness.FULL)
+                > Collections.frequency(nodes.values(), Fitness.FREE);
         for (Fitness best : Fitness.values()) {
             List<String> names = nodes.entrySet().stream()
-                    .filter(node -> node.getValue() == best && best != Fitness.CLOSED)
+                    .filter(node -> (node.getValue() == best && best != Fitness.CLOSED)
+                            || (node.getValue() == Fitness.FULL && areMostFull))
                     .map(node -> node.getKey().value())
                     .limit(RoutingTable.MAX_NODES)
                     .toList();

@@ -120,7 +120,7 @@ public final class Gateway implements AutoCloseable {
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
         permits = new Permits(config.maxBufferBytes(), config.maxBufferRequests(), clocks, metrics, jitter);
         pool = new BufferPool(config.maxRequestBytes(), config.maxBufferBytes() / POOL_SHARE);
-        NodeDelivery delivery = new NodeDelivery(config, routes, pool, telemetry, jitter, virtualThreads);
+        NodeDelivery delivery = new NodeDelivery(config, routes, pool, clocks, telemetry, jitter, virtualThreads);
         origins = new Origins(incarnation);
         for (int i = 0; i < config.workers(); i++) {
             workers.add(new Worker(
@@ -306,6 +306,11 @@ public final class Gateway implements AutoCloseable {
     /// Requests that have no answer yet.
     public int waiting() {
         return permits.usedRequests();
+    }
+
+    /// How much of the memory for requests is in use, 0 to 1.
+    public double usedShare() {
+        return permits.usedShare();
     }
 
     /// Refuses new requests and lets the workers close their batches without delay. Requests in flight are answered as

@@ -6,6 +6,7 @@ import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.Jitter;
 import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
+import io.openwit.model.Clocks;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
@@ -14,9 +15,8 @@ import io.openwit.model.Outcome.Unavailable;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.LockSupport;
@@ -31,9 +31,7 @@ import java.util.logging.Logger;
 /// another node, or to the same one again, up to [GatewayConfig#sendAttempts] times in total. The first node may have
 /// the batch although it did not answer; storage drops the second copy, because both have the same origin.
 ///
-/// A batch that a node refuses for lack of room stays with that node, and the client sends its rows again. On another
-/// node, a tenant that has used up its share of the room would take the share of others, and the repeats of the rows
-/// would not be recognised. The routing leaves out a node that stays full, and then all rows of its resources move.
+/// A batch that a node refuses for lack of room goes to another node too, within the limits of [DeliveryAttempts].
 final class NodeDelivery {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
@@ -42,6 +40,8 @@ final class NodeDelivery {
     private final GatewayConfig config;
     private final Supplier<Routes> routes;
     private final BufferPool buffers;
+    private final Clocks clocks;
+    private final RecentRefusals refusals;
     private final Metrics metrics;
     private final Jitter jitter;
     private final Backoff backoff;
@@ -52,6 +52,7 @@ final class NodeDelivery {
             GatewayConfig config,
             Supplier<Routes> routes,
             BufferPool buffers,
+            Clocks clocks,
             Telemetry telemetry,
             Jitter jitter,
             Executor virtualThreads) {
@@ -59,6 +60,8 @@ final class NodeDelivery {
         backoff = new Backoff(config.sendBackoff(), LONGEST_PAUSE);
         this.routes = routes;
         this.buffers = buffers;
+        this.clocks = clocks;
+        refusals = new RecentRefusals(clocks);
         this.metrics = telemetry.metrics();
         this.jitter = jitter;
         this.virtualThreads = virtualThreads;
@@ -105,43 +108,41 @@ final class NodeDelivery {
     }
 
     private Outcome offer(Key key, Batch batch, int rows) {
-        int pauses = 0;
-        Set<Route> tried = new HashSet<>();
-        Route to = next(key, tried);
+        DeliveryAttempts attempts = new DeliveryAttempts(key, config.sendAttempts(), refusals, clocks);
+        Route to = attempts.next(routes.get()).orElseThrow();
         if (!to.name().equals(key.route().name())) {
             metrics.reroutes.labelValues("node_out").inc();
         }
-        for (int attempt = 1;; attempt++) {
+        int pauses = 0;
+        for (boolean isFirst = true;; isFirst = false) {
             Outcome outcome = consume(to, batch, rows);
-            if (attempt == 1 && outcome instanceof Accepted) {
-                // The memory can be reused only after a first, successful attempt. After a failure, an earlier call may
-                // still read it.
-                buffers.give(batch.rows().array());
+            switch (outcome) {
+                case Accepted accepted -> {
+                    if (isFirst) {
+                        // After a failure, an earlier call may still read the memory, so it cannot be reused.
+                        buffers.give(batch.rows().array());
+                    }
+                    return accepted;
+                }
+                case Rejected rejected -> {
+                    return rejected;
+                }
+                case Throttled throttled -> attempts.refused(to, throttled);
+                case Unavailable unavailable -> attempts.failed(to, unavailable);
             }
-            if (attempt > 1 && outcome instanceof Throttled throttled) {
-                // An earlier attempt may have stored the rows, but *Throttled* would tell the client that nothing was
-                // stored.
-                return new Unavailable(throttled.detail());
-            }
-            if (!(outcome instanceof Unavailable) || attempt == config.sendAttempts()) {
-                return outcome;
-            }
-            tried.add(to);
-            Route next = next(key, tried);
-            if (tried.contains(next)) {
+            Optional<Route> next = attempts.next(routes.get());
+            if (next.filter(attempts::hasFailed).isPresent()) {
                 LockSupport.parkNanos(this, jitter.around(backoff.pauseNanos(pauses++)));
-                next = next(key, tried);
+                next = attempts.next(routes.get());
             }
-            if (!next.name().equals(to.name())) {
-                metrics.reroutes.labelValues("no_answer").inc();
+            if (next.isEmpty()) {
+                return attempts.outcome();
             }
-            to = next;
+            if (!next.get().name().equals(to.name())) {
+                metrics.reroutes.labelValues(outcome instanceof Throttled ? "no_room" : "no_answer").inc();
+            }
+            to = next.get();
         }
-    }
-
-    /// The node for the next attempt, by the present routes.
-    private Route next(Key key, Set<Route> tried) {
-        return routes.get().next(key.route(), key.tenant(), key.signal().ordinal(), tried);
     }
 
     private Outcome consume(Route to, Batch batch, int rows) {

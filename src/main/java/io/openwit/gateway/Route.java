@@ -10,11 +10,9 @@ import java.util.function.BooleanSupplier;
 /// @param failing whether the node is known to fail at this moment, which the routing table shows only a little later.
 ///     Thread-safe
 public record Route(String name, BatchConsumer node, BooleanSupplier failing) {
-    private static final BooleanSupplier NEVER = () -> false;
-
     /// A route whose failures are not watched.
     public Route(String name, BatchConsumer node) {
-        this(name, node, NEVER);
+        this(name, node, () -> false);
     }
 
     @Override

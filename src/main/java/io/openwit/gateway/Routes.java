@@ -6,32 +6,37 @@ import io.openwit.model.TenantId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /// The ingest nodes that take new rows at one moment. Immutable.
 ///
 /// @param table chooses the node of each resource
 /// @param nodes the nodes in the order of `table`
-/// @param haveStandIns whether another node may take a batch that its own node does not answer. That needs a gateway
-///     that follows the cluster
+/// @param haveStandIns whether another node may take a batch that its own node does not answer or has no room for.
+///     That needs a gateway that follows the cluster
 /// @param byResource whether a repeated request is recognised for each resource, because it may be divided among the
 ///     nodes in another way than the original. Only the routes of [#lone] do without
-public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns, boolean byResource) {
+/// @param full the names of the nodes that are in the table although they are full, because too few others are free
+public record Routes(
+        RoutingTable table, List<Route> nodes, boolean haveStandIns, boolean byResource, Set<String> full) {
     public Routes {
+        full = Set.copyOf(full);
         nodes = List.copyOf(nodes);
         if (!table.nodes().equals(nodes.stream().map(Route::name).toList())) {
             throw new IllegalArgumentException("the table has other nodes than " + nodes + ": " + table.nodes());
         }
     }
 
-    /// Creates routes that recognise requests for each resource.
+    /// Creates routes that recognise requests for each resource, and have no full node.
     public Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns) {
-        this(table, nodes, haveStandIns, true);
+        this(table, nodes, haveStandIns, true, Set.of());
     }
 
     /// The route of a standalone node that belongs to no cluster, and so keeps all rows that it receives.
     public static Routes lone(String name, BatchConsumer node) {
-        return new Routes(new RoutingTable(List.of(name)), List.of(new Route(name, node)), false, false);
+        return new Routes(new RoutingTable(List.of(name)), List.of(new Route(name, node)), false, false, Set.of());
     }
 
     /// Routes that do not change while the gateway runs.
@@ -48,7 +53,7 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
 
     /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried, fails or
     /// takes no new rows. If all nodes have been tried, the choice begins again. A failing node is chosen only if all
-    /// nodes fail.
+    /// nodes fail, and a full one stands in only if no free one is left.
     ///
     /// All batches of a tenant and signal from one lost node get the same stand-in, so that it recognises their
     /// repeats.
@@ -56,20 +61,27 @@ public record Routes(RoutingTable table, List<Route> nodes, boolean haveStandIns
     /// @param own the route of the batch
     /// @param tried the nodes that did not answer
     /// @param salt the same for batches that should have the same stand-in
-    Route next(Route own, TenantId tenant, int salt, Collection<Route> tried) {
+    /// @param hasNoRoom the nodes that are not chosen
+    /// @return empty if no node has room
+    Optional<Route> next(Route own, TenantId tenant, int salt, Collection<Route> tried, Predicate<Route> hasNoRoom) {
         if (!haveStandIns) {
-            return own;
+            return Optional.of(own).filter(hasNoRoom.negate());
         }
         List<Route> working = preferring(nodes, node -> !node.failing().getAsBoolean());
-        List<Route> left = preferring(working, node -> !tried.contains(node));
+        List<Route> withRoom = working.stream().filter(hasNoRoom.negate()).toList();
+        if (withRoom.isEmpty()) {
+            return Optional.empty();
+        }
+        List<Route> left = preferring(withRoom, node -> !tried.contains(node));
         // By name, because a node that was started again may have another address.
         for (Route node : left) {
             if (node.name().equals(own.name())) {
-                return node;
+                return Optional.of(node);
             }
         }
-        RoutingTable others = new RoutingTable(left.stream().map(Route::name).toList());
-        return left.get(others.route(tenant, 31L * own.name().hashCode() + salt));
+        List<Route> standIns = preferring(left, node -> !full.contains(node.name()));
+        RoutingTable others = new RoutingTable(standIns.stream().map(Route::name).toList());
+        return Optional.of(standIns.get(others.route(tenant, 31L * own.name().hashCode() + salt)));
     }
 
     /// The nodes that are preferred, or all of them if none is.

@@ -286,6 +286,11 @@ public final class IngestNode implements BatchConsumer, Recogniser, AutoCloseabl
         return unanswered.intValue();
     }
 
+    /// How much is in use of the writer's queue, the WAL or its volume, whichever is fullest; 0 to 1.
+    public double usedShare() {
+        return Math.max(Math.min(1, (double) queue.bytes() / config.maxQueueBytes()), wal.usedShare());
+    }
+
     /// Refuses new batches while an operator empties the node. Their senders may try them again elsewhere.
     public void drain(boolean wanted) {
         draining = wanted;

@@ -7,7 +7,7 @@ import java.util.Set;
 ///
 /// @param epoch rises with every start of the node, so the member with the higher epoch replaces the other one
 /// @param doors maps the name of each open door, such as `bulk`, to the HOST:PORT at which other nodes reach it
-/// @param capacity free share of the node's buffers, from 0 (full) to [#IDLE]
+/// @param capacity free share of the node's fullest buffer, such as its WAL, from 0 (full) to [#IDLE]
 /// @param waiting requests that wait in the node. A draining node with 0 has nothing left, and may be stopped
 /// @param plan the newest plan of this member; [RoutingPlan#NONE] unless it leads the control plane
 /// @param protocol version of the messages between members

@@ -11,7 +11,6 @@ import io.openwit.config.rules.GossipRules;
 import io.openwit.control.ControlStore;
 import io.openwit.model.ClusterView;
 import io.openwit.process.CommandException;
-import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -45,24 +44,9 @@ final class ClusterComponent {
                 wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
                 wiring.clocks());
         state = new OwnState(drain);
-        OwnMember own = new OwnMember(
-                wiring.config(), state, wiring.doors()::addresses, () -> usedShare(wiring), wiring.clocks());
+        OwnMember own = new OwnMember(wiring.config(), state, wiring.doors()::addresses, wiring.clocks());
         gossip = GossipComponent.start(wiring, own);
         view = gossip.isPresent() ? gossip.get()::view : own::alone;
-    }
-
-    /// How much of the fullest buffer is in use, 0 to 1.
-    private static double usedShare(Wiring wiring) {
-        Metrics metrics = wiring.telemetry().metrics();
-        double used = 0;
-        if (wiring.role().hasGateway()) {
-            double limit = metrics.memoryPermitsBytes.labelValues("limit").get();
-            used = limit == 0 ? 0 : metrics.memoryPermitsBytes.labelValues("used").get() / limit;
-        }
-        if (wiring.role().hasIngest()) {
-            used = Math.max(used, metrics.walQueueBytes.get() / IngestComponent.MAX_QUEUE_BYTES);
-        }
-        return used;
     }
 
     Drain drain() {

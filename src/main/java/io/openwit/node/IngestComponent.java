@@ -55,7 +55,7 @@ final class IngestComponent {
 
     /// Limits the bytes of batches that wait for the WAL writer. Further requests are throttled, which keeps the
     /// latency flat.
-    static final long MAX_QUEUE_BYTES = 32L << 20;
+    private static final long MAX_QUEUE_BYTES = 32L << 20;
 
     /// Room for the largest group of batches. The default reserve of the volume is this and two segments.
     private static final long LARGEST_GROUP_BYTES = 64L << 20;

@@ -200,6 +200,7 @@ final class Startup {
         followerLag = ingest::lagBytes;
         admin.show(ingest);
         cluster.state().countWaiting(ingest.node()::waiting);
+        cluster.state().countUse(ingest.node()::usedShare);
         cluster.drain().onChange(ingest.node()::drain);
         cluster.drain().waitFor(ingest::isEmpty);
         followDrain(cluster, Optional.of(ingest.metadata()));
@@ -235,6 +236,7 @@ final class Startup {
         refused.redriveThrough(gateway.gateway());
         admin.show(gateway);
         cluster.state().countWaiting(gateway.gateway()::waiting);
+        cluster.state().countUse(gateway.gateway()::usedShare);
         cluster.state().onReadiness(gateway::ready);
     }
 

@@ -230,7 +230,7 @@ public final class Metrics {
     public final Counter reroutes = counter(
             "openwit_reroutes_total", "batches",
             "Batches that went to another ingest node than the one that knows the repeats of their rows, by reason",
-            new Label("reason", "`node_out` (that node takes no work) or `no_answer`"));
+            new Label("reason", "`node_out` (that node takes no work), `no_answer` or `no_room`"));
     public final Counter questions = counter(
             "openwit_former_owner_questions_total", "questions",
             "Questions to other ingest nodes whether they have rows of a batch, after resources may have moved",

@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// Tells whether the WAL has room for more: in the open segment, within `processing.wal.max_bytes`, and on the volume.
 /// Thread-safe.
 final class Room {
+    /// The volume counts as unused while it has room for this many segments besides its reserve.
+    private static final int AMPLE_SEGMENTS = 4;
+
     private final Segments segments;
     private final Spares spares;
     private final FreeSpace freeSpace;
@@ -45,8 +48,26 @@ final class Room {
     /// Bytes that groups can still take: in the open segment, in spares, and in segments that may be made.
     long freeBytes() {
         WalConfig config = segments.config();
-        long files = Math.min(config.maxBytes() - spares.usedBytes(), freeSpace.bytes() - config.reserveBytes());
-        return openBytes + spares.count() * config.segmentBytes() + Math.max(0, files);
+        return openBytes + spares.count() * config.segmentBytes() + bytesForNewFiles();
+    }
+
+    private long bytesForNewFiles() {
+        WalConfig config = segments.config();
+        return Math.max(0, Math.min(config.maxBytes() - spares.usedBytes(), freeSpace.bytes() - config.reserveBytes()));
+    }
+
+    /// How near the WAL is to refusing all batches, 0 to 1: by its backlog, or by other files that fill its volume.
+    ///
+    /// @param backlogBytes bytes whose rows a follower still needs
+    double usedShare(long backlogBytes) {
+        WalConfig config = segments.config();
+        long segment = config.segmentBytes();
+        // Room for less than a whole segment is of no use.
+        long free = openBytes + (spares.count() + bytesForNewFiles() / segment) * segment;
+        // Without a backlog the WAL can still be full, if its segments cannot be recycled.
+        double ofWal = 1 - (double) free / Math.max(backlogBytes + free, segment);
+        double ofVolume = 1 - (double) (freeSpace.bytes() - config.reserveBytes()) / (AMPLE_SEGMENTS * segment);
+        return Math.clamp(Math.max(ofWal, ofVolume), 0, 1);
     }
 
     private boolean canHaveSegment() {

@@ -208,6 +208,11 @@ public final class Wal implements AutoCloseable {
         return room.freeBytes();
     }
 
+    /// How near the WAL is to refusing all batches: 0 without a backlog on a roomy volume, 1 without any room.
+    public double usedShare() {
+        return room.usedShare(Math.max(0, durable().bytes() - keeper.rowsPassed()));
+    }
+
     /// Position before which no follower needs rows.
     public WalPosition passed() {
         return new WalPosition(keeper.rowsPassed());

@@ -29,7 +29,9 @@ class OwnMemberTest {
         Config config = ConfigRules.read(Optional.empty(), List.of(), Optional.empty(), _ -> null);
         drain = new Drain(new NodeId("n1"), directory.resolve("drain"), Duration.ZERO, clocks);
         state = new OwnState(drain);
-        member = new OwnMember(config, state, Map::of, () -> usedShare, clocks);
+        member = new OwnMember(config, state, Map::of, clocks);
+        state.countUse(() -> usedShare);
+        state.countUse(() -> 0);
     }
 
     @Test

@@ -117,6 +117,20 @@ class RoutingTest {
         assertThat(used()).containsExactly("free");
     }
 
+    /// Storage is away, so the WALs fill at about the same pace.
+    @Test
+    void theLastFreeNodeDoesNotGetTheRowsOfAll() {
+        add("n1", "n2", "n3");
+        List<List<String>> tables = new ArrayList<>();
+
+        for (int i = 0; i < 3; i++) {
+            members.set(i, member("n" + (i + 1), true, MemberState.READY, 0, RoutingPlan.NONE));
+            tables.add(used());
+        }
+
+        assertThat(tables).containsExactly(List.of("n2", "n3"), List.of("n1", "n2", "n3"), List.of("n1", "n2", "n3"));
+    }
+
     /// The gateway has lost its own connection to gossip. It goes on with all nodes, and not with the one it lost last.
     @Test
     void allNodesTakeRowsWhenGossipHearsNone() {

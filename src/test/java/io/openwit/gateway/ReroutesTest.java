@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// Which node gets a batch when the nodes change or do not answer. The gateway follows the cluster.
+/// Which node gets a batch when the nodes change, do not answer or are full. The gateway follows the cluster.
 class ReroutesTest {
     private static final Outcome NO_ANSWER = new Unavailable("no answer");
     private static final Outcome FULL = new Throttled(false, Duration.ofSeconds(1), "full");
@@ -56,6 +56,13 @@ class ReroutesTest {
         at.worker.step();
         at.routes = new Routes(new RoutingTable(before.stream().map(Route::name).toList()), before, true);
         return call;
+    }
+
+    /// The outcome of a request whose batch finds node 0 full.
+    private Outcome refusedBy0() {
+        Call call = sendTo0();
+        at.nodes.get(0).next().answer(FULL);
+        return call.outcome();
     }
 
     /// The node that has the next batch.
@@ -100,22 +107,82 @@ class ReroutesTest {
         next.outcome();
     }
 
-    /// Another node would not know the repeats of the rows, and the tenant would take the room of others there.
     @Test
-    void aBatchThatFindsItsNodeFullStaysThere() {
+    void aBatchThatFindsItsNodeFullGoesToAnother() {
         Call call = sendTo0();
         at.nodes.get(0).next().answer(FULL);
+        at.nodes.get(holder()).next().accept();
+
+        assertThat(call.outcome()).isEqualTo(new Accepted(2, 0, 0, ""));
+        assertThat(reroutes("no_room")).isEqualTo(1);
+    }
+
+    @Test
+    void aFreeNodeStandsInBeforeOneThatSaysItIsFull() {
+        for (int free : List.of(1, 2)) {
+            Call call = sendTo0();
+            at.routes = new Routes(at.routes.table(), nodes, true, true, Set.of("n0", "n" + (3 - free)));
+            at.nodes.get(0).next().answer(FULL);
+
+            assertThat(holder()).isEqualTo(free);
+            at.nodes.get(free).next().accept();
+            call.outcome();
+        }
+    }
+
+    @Test
+    void ifAllNodesAreFullTheClientGetsTheShortestDelayAndStandInsAreAskedOnceASecond() {
+        Outcome soon = new Throttled(false, Duration.ofMillis(100), "soon");
+        at.nodes.get(1).answerBy(_ -> soon);
+        at.nodes.get(2).answerBy(_ -> FULL);
+
+        assertThat(refusedBy0()).isEqualTo(soon);
+        assertThat(refusedBy0()).isEqualTo(FULL);
+        assertThat(at.nodes).map(node -> node.memory().size()).containsExactly(2, 1, 1);
+
+        at.clocks.advance(RecentRefusals.KEPT);
+        at.nodes.get(2).answerAll();
+        assertThat(refusedBy0()).isEqualTo(new Accepted(2, 0, 0, ""));
+    }
+
+    @Test
+    void aBatchIsOfferedToFewOfManyFullNodes() {
+        FakeNode full = new FakeNode();
+        full.answerBy(_ -> FULL);
+        IntStream.range(1, 3).forEach(i -> nodes.set(i, new Route("n" + i, full)));
+        IntStream.range(3, 9).forEach(i -> nodes.add(new Route("n" + i, full)));
+        use(IntStream.range(0, 9).toArray());
+
+        assertThat(refusedBy0()).isEqualTo(FULL);
+        assertThat(full.memory()).hasSize(DeliveryAttempts.MAX_REFUSALS - 1);
+    }
+
+    @Test
+    void aLateRefusalGoesToTheClient() {
+        Call call = sendTo0();
+        Offer offer = at.nodes.get(0).next();
+        at.clocks.advance(DeliveryAttempts.LATE.plusMillis(1));
+        offer.answer(FULL);
 
         assertThat(call.outcome()).isEqualTo(FULL);
-        assertThat(at.total("openwit_reroutes")).isZero();
+    }
+
+    @Test
+    void aFailingNodeDoesNotStandInForFullOnes() {
+        failing.add(1);
+        at.nodes.get(2).answerBy(_ -> FULL);
+
+        assertThat(refusedBy0()).isEqualTo(FULL);
     }
 
     /// The first node may have stored the rows, so the client must not hear that nothing was stored.
     @Test
-    void aStandInThatIsFullMakesTheBatchUnavailable() throws Exception {
+    void standInsThatAreFullMakeTheBatchUnavailable() {
+        at.nodes.get(1).answerBy(_ -> FULL);
+        at.nodes.get(2).answerBy(_ -> FULL);
         Call call = sendTo0();
         at.nodes.get(0).next().answer(NO_ANSWER);
-        at.nodes.get(holder()).next().answer(FULL);
+        at.nodes.get(0).next().answer(FULL);
 
         assertThat(call.outcome()).isEqualTo(new Unavailable("full"));
     }
@@ -204,6 +271,15 @@ class ReroutesTest {
         assertThat(other).isNotZero();
         assertThat(open.outcome()).isEqualTo(new Accepted(2, 0, 0, ""));
         assertThat(reroutes("node_out")).isEqualTo(1);
+    }
+
+    @Test
+    void withAFixedListARefusalGoesToTheClient() {
+        Call call = sendTo0();
+        at.routes = Routes.fixed(at.routes.table(), at.nodes);
+        at.nodes.get(0).next().answer(FULL);
+
+        assertThat(call.outcome()).isEqualTo(FULL);
     }
 
     @Test

@@ -77,7 +77,7 @@ class GossipComponentTest {
         OwnState state = new OwnState(new Drain(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
         state.setEpoch(1);
         states.add(state);
-        return new OwnMember(wiring.config(), state, wiring.doors()::addresses, () -> 0, wiring.clocks());
+        return new OwnMember(wiring.config(), state, wiring.doors()::addresses, wiring.clocks());
     }
 
     private HostPort join(Wiring wiring) throws CommandException, IOException {

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.opentelemetry.proto.trace.v1.Span;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -71,6 +72,21 @@ final class Otlp {
         }
         scope.addMetrics(Metric.newBuilder().setName("depth").setGauge(gauge));
         return request.build().toByteArray();
+    }
+
+    /// Makes the request of one service, as [#logs] does.
+    @FunctionalInterface
+    interface Rows {
+        byte[] of(String service, int first, int rows);
+    }
+
+    /// One request with one row of each of so many services. Protobuf messages merge when they are concatenated.
+    static byte[] ofServices(int services, Rows rows) {
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        for (int n = 0; n < services; n++) {
+            request.writeBytes(rows.of("service-" + n, n, 1));
+        }
+        return request.toByteArray();
     }
 
     private static Resource resource(String service) {

@@ -1093,6 +1093,43 @@ class WalTest {
         assertThat(all(handoff)).hasSize(1);
     }
 
+    /// The limit is no multiple of the segments, so a part of it can never be used.
+    @Test
+    void theUsedShareFollowsTheSlowestFollowerAndIsNearlyWholeBeforeTheWalRefuses() throws IOException {
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 5 * SEGMENT_BYTES - 4096, 0, true, Duration.ofSeconds(300)));
+        Follower handoff = wal.follower("handoff", true);
+        Follower archive = wal.follower("archive", true);
+        List<Double> shares = new ArrayList<>();
+        while (wal.whyNoRoom(20_000) == null) {
+            shares.add(wal.usedShare());
+            append(TestBatches.ofBytes("row " + shares.size(), 20_000));
+        }
+        assertThat(shares.getFirst()).isLessThan(0.05);
+        assertThat(shares.getLast()).isGreaterThan(0.9);
+
+        handoff.advance(all(handoff).getLast().end());
+        handoff.commit();
+        keepHouse();
+        assertThat(wal.usedShare()).as("held by the archive").isGreaterThan(0.9);
+
+        archive.advance(all(archive).getLast().end());
+        archive.commit();
+        keepHouse();
+        assertThat(wal.usedShare()).isLessThan(0.05);
+    }
+
+    @Test
+    void theUsedShareRisesAsOtherFilesFillTheVolume() throws IOException {
+        long reserve = 100 * SEGMENT_BYTES;
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, reserve, true, Duration.ofSeconds(300)));
+
+        assertThat(IntStream.of(4, 2, 1, 0, -1).mapToObj(segments -> {
+            disk.usableBytes(reserve + segments * SEGMENT_BYTES);
+            clocks.passSeconds(1);
+            return Math.round(100 * wal.usedShare());
+        })).containsExactly(0L, 50L, 75L, 100L, 100L);
+    }
+
     @Test
     void aFullDiskLosesNothingAndTheLogGoesOnInANewSegment() throws IOException {
         open();

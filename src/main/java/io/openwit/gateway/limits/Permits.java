@@ -113,6 +113,11 @@ public final class Permits {
         return usedBytes.get();
     }
 
+    /// How much of the bytes is in use, 0 to 1.
+    public double usedShare() {
+        return Math.min(1, (double) usedBytes.get() / maxBytes);
+    }
+
     public int usedRequests() {
         return usedRequests.get();
     }
