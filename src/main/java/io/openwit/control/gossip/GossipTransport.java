@@ -20,7 +20,7 @@ import java.nio.channels.Selector;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -52,7 +52,7 @@ final class GossipTransport implements Transport, Stepper {
     private final PacketCheck check;
     private final HostAddresses hosts;
     private final Clocks clocks;
-    private final Consumer<String> heard;
+    private final Function<Message, Optional<Message>> inspect;
 
     /// One byte more than a packet can have, so that a longer one is noticed.
     private final ByteBuffer buffer = ByteBuffer.allocate(Packet.MAX_BYTES + 1);
@@ -62,7 +62,7 @@ final class GossipTransport implements Transport, Stepper {
     /// @param channel bound; closed by [#stop]
     /// @param address HOST:PORT at which members reach the channel
     /// @param run a random number that no other start of a member has
-    /// @param heard takes the address of a member from which a packet has arrived
+    /// @param inspect sees each message of a member first, and returns what scalecube gets of it
     GossipTransport(
             DatagramChannel channel,
             String address,
@@ -71,7 +71,7 @@ final class GossipTransport implements Transport, Stepper {
             PacketCheck check,
             HostAddresses hosts,
             Clocks clocks,
-            Consumer<String> heard)
+            Function<Message, Optional<Message>> inspect)
             throws IOException {
         this.channel = channel;
         this.address = address;
@@ -80,7 +80,7 @@ final class GossipTransport implements Transport, Stepper {
         this.check = check;
         this.hosts = hosts;
         this.clocks = clocks;
-        this.heard = heard;
+        this.inspect = inspect;
         selector = Selector.open();
         channel.configureBlocking(false);
         channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
@@ -165,7 +165,7 @@ final class GossipTransport implements Transport, Stepper {
                 packets++;
                 byte[] bytes = new byte[buffer.flip().remaining()];
                 buffer.get(bytes);
-                check.accept(bytes, from).flatMap(packet -> read(packet, from)).ifPresent(this::pass);
+                check.accept(bytes, from).flatMap(packet -> read(packet, from)).flatMap(inspect).ifPresent(this::pass);
             }
             return packets > 0;
         } catch (ClosedChannelException e) {
@@ -192,10 +192,6 @@ final class GossipTransport implements Transport, Stepper {
     }
 
     private void pass(Message message) {
-        String sender = message.sender();
-        if (sender != null) {
-            heard.accept(sender);
-        }
         // Without a subscriber, or if one is too slow, the message is lost like any other packet.
         received.tryEmitNext(message);
     }

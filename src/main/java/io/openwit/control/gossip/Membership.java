@@ -10,6 +10,7 @@ import io.scalecube.cluster.ClusterImpl;
 import io.scalecube.cluster.ClusterMessageHandler;
 import io.scalecube.cluster.membership.MembershipEvent;
 import io.scalecube.cluster.metadata.MetadataCodec;
+import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +21,7 @@ import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -49,6 +51,7 @@ public final class Membership {
     private final GossipTransport transport;
     private final int port;
     private final KnownMembers members;
+    private final Goodbyes goodbyes = new Goodbyes();
 
     /// What each other process that is alive says about itself, by the name of its start.
     private final Map<String, Member> others = new ConcurrentHashMap<>();
@@ -103,12 +106,20 @@ public final class Membership {
                 + (config.advertisedPort() == 0 ? port : config.advertisedPort());
         PacketCheck check = new PacketCheck(secret, clocks, telemetry);
         HostAddresses hosts = new HostAddresses(InetAddress::getByName, executor, clocks);
-        transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, members::heard);
+        transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, this::inspect);
         members.alive(self, start, address);
     }
 
     private static String bracketed(String host) {
         return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+    }
+
+    private Optional<Message> inspect(Message message) {
+        String sender = message.sender();
+        if (sender != null) {
+            members.heard(sender);
+        }
+        return goodbyes.filter(message);
     }
 
     /// Receives packets. One thread steps it until [#leave] has returned.
@@ -234,6 +245,7 @@ public final class Membership {
     private final class Events implements ClusterMessageHandler {
         @Override
         public void onMembershipEvent(MembershipEvent event) {
+            goodbyes.follow(event);
             String id = event.member().id();
             if (event.isRemoved()) {
                 others.remove(id);

@@ -49,14 +49,20 @@ final class MessageFormat {
     private MessageFormat() {}
 
     private static List<Class<?>> types(String... names) {
-        ClassLoader loader = Message.class.getClassLoader();
-        return Arrays.stream(names).<Class<?>>map(name -> {
-            try {
-                return Class.forName("io.scalecube.cluster." + name, true, loader);
-            } catch (ClassNotFoundException e) {
-                throw new IllegalStateException("scalecube-cluster has other messages than expected", e);
-            }
-        }).toList();
+        return Arrays.stream(names).<Class<?>>map(MessageFormat::type).toList();
+    }
+
+    /// @param name of a class, below the package of the library
+    static Class<?> type(String name) {
+        try {
+            return Class.forName("io.scalecube.cluster." + name, true, Message.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw otherLibrary(e);
+        }
+    }
+
+    static IllegalStateException otherLibrary(ReflectiveOperationException cause) {
+        return new IllegalStateException("scalecube-cluster has other messages than expected", cause);
     }
 
     static byte[] encode(Message message) throws IOException {
@@ -109,7 +115,7 @@ final class MessageFormat {
             constructor.setAccessible(true);
             return (Externalizable) constructor.newInstance();
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("scalecube-cluster has other messages than expected", e);
+            throw otherLibrary(e);
         }
     }
 
