@@ -325,7 +325,8 @@ networking:
     # address on which this node talks to the others, over UDP; with seeds it is 127.0.0.1:7946 by default; without
     # seeds the node belongs to no cluster by default
     listen_addr: ""
-    # members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]
+    # members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a name
+    # are asked
     seeds: []
     # file with the secret that all members share; read again when it changes; required unless
     # networking.gossip.listen_addr is on loopback or security.allow_unauthenticated is true

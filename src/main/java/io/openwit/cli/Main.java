@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.config.ConfigException;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
+import io.openwit.process.NameCache;
 import io.openwit.process.ProcessLog;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,7 @@ public final class Main implements Runnable {
     public static void main(String[] arguments) {
         // Set before any code asks for a logger.
         System.setProperty("java.util.logging.manager", "io.openwit.process.ProcessLog$Manager");
+        NameCache.shorten();
         System.exit(commandLine().execute(arguments));
     }
 

@@ -406,7 +406,8 @@ public final class ConfigKeys {
                     + " seeds the node belongs to no cluster by default");
     public static final ConfigKey<List<HostPort>> GOSSIP_SEEDS = key(
             "networking.gossip.seeds", list(HOST_PORT), List.of(),
-            "members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]");
+            "members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses"
+                    + " of a name are asked");
     public static final ConfigKey<Optional<Path>> GOSSIP_SECRET = key(
             "networking.gossip.secret_file", optional(PATH), Optional.empty(),
             "file with the secret that all members share; read again when it changes; required unless"

@@ -7,7 +7,7 @@ import java.util.List;
 /// @param port port to listen on; 0 picks a free one
 /// @param advertisedHost at which other members reach this one
 /// @param advertisedPort 0 for the port that is listened on
-/// @param seeds HOST:PORT of members that are asked for all others, and again every [#SYNC_INTERVAL] or so
+/// @param seeds HOST:PORT of members that are asked for all others, again and again; a host may have many addresses
 public record GossipConfig(String host, int port, String advertisedHost, int advertisedPort, List<String> seeds) {
     /// Interval between two pings, each to another member.
     static final Duration PING_INTERVAL = Duration.ofMillis(500);
@@ -19,7 +19,7 @@ public record GossipConfig(String host, int port, String advertisedHost, int adv
     /// size.
     static final int SUSPICION_MULTIPLIER = 3;
 
-    /// Interval between two exchanges of the whole table, each with a random member or seed.
+    /// Interval between two exchanges of the whole table, each with a random member.
     static final Duration SYNC_INTERVAL = Duration.ofSeconds(2);
 
     /// Interval at which news are passed on.

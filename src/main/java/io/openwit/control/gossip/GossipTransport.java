@@ -8,6 +8,7 @@ import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.Transport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.StandardSocketOptions;
@@ -17,6 +18,8 @@ import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
+import java.nio.channels.UnsupportedAddressTypeException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -117,7 +120,7 @@ final class GossipTransport implements Transport, Stepper {
     /// Sends a message. The result says nothing about its arrival: scalecube repeats what was lost.
     @Override
     public Mono<Void> send(String to, Message message) {
-        return Mono.fromRunnable(() -> hosts.find(to).whenComplete((host, unknown) -> {
+        return Mono.fromRunnable(() -> hosts.find(to).whenComplete((found, unknown) -> {
             if (unknown != null) {
                 LOG.log(Level.FINE, "a member''s host has no address: member={0} reason={1}",
                         new Object[] {to, unknown});
@@ -126,13 +129,22 @@ final class GossipTransport implements Transport, Stepper {
             try {
                 Packet packet = new Packet(
                         run, counter.getAndIncrement(), clocks.wallNanos(), to, MessageFormat.encode(message));
-                channel.send(ByteBuffer.wrap(packet.sign(secret.get(), clocks.monotonicNanos())), host);
+                channel.send(ByteBuffer.wrap(packet.sign(secret.get(), clocks.monotonicNanos())), reachable(found));
             } catch (ProtocolException e) {
                 LOG.log(Level.WARNING, "a message to a member was not sent: member=" + to, e);
-            } catch (IOException e) {
+            } catch (IOException | UnsupportedAddressTypeException e) {
                 LOG.log(Level.FINE, "a packet was lost: member=" + to, e);
             }
         }));
+    }
+
+    /// Chooses among the addresses of one member. A port that is bound to one address reaches only its own IP version.
+    private InetSocketAddress reachable(List<InetSocketAddress> found) throws IOException {
+        InetAddress own = ((InetSocketAddress) channel.getLocalAddress()).getAddress();
+        return found.stream()
+                .filter(each -> own.isAnyLocalAddress() || HostAddresses.haveOneVersion(each.getAddress(), own))
+                .findFirst()
+                .orElse(found.getFirst());
     }
 
     @Override
@@ -178,7 +190,7 @@ final class GossipTransport implements Transport, Stepper {
     private Optional<Message> read(Packet packet, InetSocketAddress from) {
         try {
             Message message = MessageFormat.decode(packet.content());
-            // A seed may be asked by another name than its own. Only that first message goes to seeds.
+            // A seed may be asked by another name than its own. Only this message goes to seeds.
             if (!packet.to().equals(address) && !MembershipProtocolImpl.SYNC.equals(message.qualifier())) {
                 check.refuse(Refusal.MISDIRECTED, from);
                 return Optional.empty();
@@ -194,6 +206,11 @@ final class GossipTransport implements Transport, Stepper {
     private void pass(Message message) {
         // Without a subscriber, or if one is too slow, the message is lost like any other packet.
         received.tryEmitNext(message);
+    }
+
+    /// Ends the present or the next [#awaitWork].
+    void wake() {
+        selector.wakeup();
     }
 
     @Override

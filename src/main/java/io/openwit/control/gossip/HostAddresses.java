@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,7 +14,8 @@ import java.util.concurrent.Executor;
 /// Finds the addresses of hosts. A name is resolved again every [#RESOLVE_AGAIN], because a host may come back with
 /// another address. Until the resolver has answered, the last address counts. Thread-safe.
 final class HostAddresses {
-    static final Duration RESOLVE_AGAIN = Duration.ofSeconds(10);
+    /// With the cache of the JDK and the pause between two questions to a seed, a change takes 10 seconds at most.
+    static final Duration RESOLVE_AGAIN = Duration.ofSeconds(4);
 
     /// Names that are remembered at most.
     private static final int MAX_NAMES = 4096;
@@ -26,11 +28,11 @@ final class HostAddresses {
     /// The resolver of the operating system. It may take seconds.
     @FunctionalInterface
     interface Resolver {
-        InetAddress resolve(String host) throws UnknownHostException;
+        InetAddress[] resolve(String host) throws UnknownHostException;
     }
 
-    /// @param address completed when the name is resolved for the first time
-    private record Known(CompletableFuture<InetAddress> address, long sinceNanos) {}
+    /// @param addresses completed when the name is resolved for the first time
+    private record Known(CompletableFuture<List<InetAddress>> addresses, long sinceNanos) {}
 
     /// @param executor runs the resolver, so that a slow one does not delay other packets
     HostAddresses(Resolver resolver, Executor executor, Clocks clocks) {
@@ -40,42 +42,52 @@ final class HostAddresses {
     }
 
     /// @param address `HOST:PORT`; an IPv6 address stands in brackets
-    /// @return fails with an [UnknownHostException] if the name has no address; the next call asks again
-    CompletableFuture<InetSocketAddress> find(String address) {
+    /// @return all addresses of the host. Fails with an [UnknownHostException] if it has none; the next call asks again
+    CompletableFuture<List<InetSocketAddress>> find(String address) {
         int colon = address.lastIndexOf(':');
         int port = Integer.parseInt(address.substring(colon + 1));
         return find(address.substring(0, colon), clocks.monotonicNanos())
-                .thenApply(host -> new InetSocketAddress(host, port));
+                .thenApply(hosts -> hosts.stream().map(host -> new InetSocketAddress(host, port)).toList());
     }
 
-    private CompletableFuture<InetAddress> find(String host, long now) {
+    /// The `HOST:PORT` that [#find] takes.
+    static String address(String host, int port) {
+        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    }
+
+    /// Whether both addresses are of IPv4, or both of IPv6.
+    static boolean haveOneVersion(InetAddress one, InetAddress other) {
+        return one.getAddress().length == other.getAddress().length;
+    }
+
+    private CompletableFuture<List<InetAddress>> find(String host, long now) {
         Known known = names.get(host);
-        if (known == null || known.address().isCompletedExceptionally()) {
+        if (known == null || known.addresses().isCompletedExceptionally()) {
             if (names.size() >= MAX_NAMES) {
                 names.clear();
             }
             Known asked = new Known(new CompletableFuture<>(), now);
             names.put(host, asked);
-            executor.execute(() -> resolve(host, asked.address()));
-            return asked.address();
+            executor.execute(() -> resolve(host, asked.addresses()));
+            return asked.addresses();
         }
-        if (known.address().isDone() && now - known.sinceNanos() >= RESOLVE_AGAIN.toNanos()) {
+        if (known.addresses().isDone() && now - known.sinceNanos() >= RESOLVE_AGAIN.toNanos()) {
             // The old address stays in use while the resolver works.
-            names.put(host, new Known(known.address(), now));
+            names.put(host, new Known(known.addresses(), now));
             executor.execute(() -> {
-                CompletableFuture<InetAddress> again = new CompletableFuture<>();
+                CompletableFuture<List<InetAddress>> again = new CompletableFuture<>();
                 resolve(host, again);
                 if (!again.isCompletedExceptionally()) {
                     names.put(host, new Known(again, now));
                 }
             });
         }
-        return known.address();
+        return known.addresses();
     }
 
-    private void resolve(String host, CompletableFuture<InetAddress> result) {
+    private void resolve(String host, CompletableFuture<List<InetAddress>> result) {
         try {
-            result.complete(resolver.resolve(host));
+            result.complete(List.of(resolver.resolve(host)));
         } catch (UnknownHostException | RuntimeException e) {
             result.completeExceptionally(e);
         }

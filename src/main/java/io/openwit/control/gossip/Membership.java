@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -46,7 +45,6 @@ public final class Membership {
     private static final String NAMESPACE = "openwit";
     private static final long LOOK_MILLIS = 20;
 
-    private final GossipConfig config;
     private final Clocks clocks;
     private final GossipTransport transport;
     private final int port;
@@ -56,9 +54,14 @@ public final class Membership {
     /// What each other process that is alive says about itself, by the name of its start.
     private final Map<String, Member> others = new ConcurrentHashMap<>();
 
-    private final CountDownLatch synced = new CountDownLatch(1);
+    /// The gossip address of each of [#others].
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+
+    private final Seeds seeds;
+    private final MemberSearch search;
     private final String start;
     private volatile Member self;
+    private volatile boolean isSearching;
     private volatile @Nullable ClusterImpl cluster;
 
     /// Opens the port.
@@ -76,10 +79,23 @@ public final class Membership {
             Telemetry telemetry,
             Executor executor)
             throws IOException {
+        HostAddresses hosts = new HostAddresses(InetAddress::getAllByName, executor, clocks);
+        return open(config, self, secret, clocks, random, telemetry, hosts);
+    }
+
+    static Membership open(
+            GossipConfig config,
+            Member self,
+            Supplier<SharedSecret> secret,
+            Clocks clocks,
+            RandomGenerator random,
+            Telemetry telemetry,
+            HostAddresses hosts)
+            throws IOException {
         DatagramChannel channel = DatagramChannel.open();
         try {
             channel.bind(new InetSocketAddress(InetAddress.getByName(config.host()), config.port()));
-            return new Membership(config, self, secret, clocks, random.nextLong(), telemetry, executor, channel);
+            return new Membership(config, self, secret, clocks, random.nextLong(), telemetry, hosts, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -93,25 +109,28 @@ public final class Membership {
             Clocks clocks,
             long run,
             Telemetry telemetry,
-            Executor executor,
+            HostAddresses hosts,
             DatagramChannel channel)
             throws IOException {
-        this.config = config;
         this.clocks = clocks;
         this.self = self;
         port = ((InetSocketAddress) channel.getLocalAddress()).getPort();
         start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
         members = new KnownMembers(clocks, telemetry.metrics());
-        String address = bracketed(config.advertisedHost()) + ":"
-                + (config.advertisedPort() == 0 ? port : config.advertisedPort());
+        String address = HostAddresses.address(
+                config.advertisedHost(), config.advertisedPort() == 0 ? port : config.advertisedPort());
         PacketCheck check = new PacketCheck(secret, clocks, telemetry);
-        HostAddresses hosts = new HostAddresses(InetAddress::getByName, executor, clocks);
         transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, this::inspect);
+        seeds = new Seeds(config.seeds().stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
+        search = new MemberSearch(
+                new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
+                (to, message) -> transport.send(to, message).subscribe(), clocks);
         members.alive(self, start, address);
     }
 
-    private static String bracketed(String host) {
-        return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+    private void hurry() {
+        search.hurry();
+        transport.wake();
     }
 
     private Optional<Message> inspect(Message message) {
@@ -119,12 +138,12 @@ public final class Membership {
         if (sender != null) {
             members.heard(sender);
         }
-        return goodbyes.filter(message);
+        return search.inspect(message).flatMap(goodbyes::filter);
     }
 
-    /// Receives packets. One thread steps it until [#leave] has returned.
+    /// Receives packets, and asks the seeds. One thread steps it until [#leave] has returned.
     public Stepper receiver() {
-        return transport;
+        return new Receiver();
     }
 
     /// The port that is listened on.
@@ -137,7 +156,7 @@ public final class Membership {
     /// @throws IOException this machine is not set up for it; the message says what to change
     public void join() throws IOException {
         try {
-            // The library compares the seeds with this address.
+            // The library needs this address at its start.
             InetAddress.getLocalHost();
         } catch (UnknownHostException e) {
             throw new IOException("gossip does not start, because this machine's own name has no address: add the name"
@@ -153,33 +172,32 @@ public final class Membership {
                         .pingTimeout(millis(GossipConfig.PING_TIMEOUT)))
                 .gossip(to -> to.gossipInterval(millis(GossipConfig.GOSSIP_INTERVAL)))
                 .membership(to -> to.namespace(NAMESPACE)
-                        .seedMembers(config.seeds().stream()
-                                .filter(seed -> !seed.equals(transport.address()))
-                                .toList())
                         .syncInterval(millis(GossipConfig.SYNC_INTERVAL))
-                        .syncTimeout(millis(GossipConfig.ANSWER_TIMEOUT))
                         .suspicionMult(GossipConfig.SUSPICION_MULTIPLIER)))
                 .handler(_ -> new Events());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         // Everything that can fail happens before this returns.
-        starting.start().subscribe(null, failure::set, synced::countDown);
+        starting.start().subscribe(null, failure::set);
         Throwable thrown = failure.get();
         if (thrown != null) {
             throw new IOException("gossip does not start: " + thrown, thrown);
         }
         cluster = starting;
+        isSearching = true;
+        hurry();
     }
 
-    /// Waits until a seed has told its members, and those have answered this node.
+    /// Waits until the seeds have told their members, and those have answered this node. Once a member has answered,
+    /// the others get [GossipConfig#ANSWER_TIMEOUT].
     ///
     /// @param limit for the case that no seed answers, as when this is the first node of a cluster
     public void awaitMembers(Duration limit) throws InterruptedException {
         long end = clocks.monotonicNanos() + limit.toNanos();
-        boolean isAlone = config.seeds().stream().allMatch(seed -> seed.equals(transport.address()));
-        if (isAlone || !synced.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
-            return;
-        }
-        while (clocks.monotonicNanos() - end < 0 && others.isEmpty()) {
+        while (clocks.monotonicNanos() - end < 0 && !search.isComplete()) {
+            long soon = clocks.monotonicNanos() + GossipConfig.ANSWER_TIMEOUT.toNanos();
+            if (!others.isEmpty() && soon - end < 0) {
+                end = soon;
+            }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
     }
@@ -214,6 +232,7 @@ public final class Membership {
     ///
     /// @param limit for the goodbye; without it the others need some seconds to notice
     public void leave(Duration limit) {
+        isSearching = false;
         ClusterImpl joined = cluster;
         if (joined != null) {
             joined.shutdown();
@@ -223,7 +242,25 @@ public final class Membership {
                 LOG.log(Level.WARNING, "the other members may not know yet that this node has left", e);
             }
         }
+        close();
+    }
+
+    /// Closes the port without a goodbye.
+    void close() {
         transport.stop().block();
+    }
+
+    private final class Receiver implements Stepper {
+        @Override
+        public boolean step() {
+            boolean hasAsked = isSearching && search.step();
+            return transport.step() || hasAsked;
+        }
+
+        @Override
+        public void awaitWork(long maxNanos) {
+            transport.awaitWork(maxNanos);
+        }
     }
 
     /// Writes what [MemberCodec] has encoded.
@@ -248,21 +285,26 @@ public final class Membership {
             goodbyes.follow(event);
             String id = event.member().id();
             if (event.isRemoved()) {
-                others.remove(id);
-                members.lost(id, "does not answer");
+                lost(id, "does not answer");
             } else if (event.isLeaving()) {
-                others.remove(id);
-                members.lost(id, "has left");
+                lost(id, "has left");
             } else if (event.newMetadata() != null) {
                 try {
                     Member member = MemberCodec.decode(event.newMetadata().duplicate());
                     members.alive(member, id, event.member().address());
                     others.put(id, member);
+                    addresses.put(id, event.member().address());
                 } catch (ProtocolException e) {
                     LOG.log(Level.WARNING, "a member is ignored, because it does not say what it is: address="
                             + event.member().address(), e);
                 }
             }
+        }
+
+        private void lost(String id, String why) {
+            others.remove(id);
+            addresses.remove(id);
+            members.lost(id, why);
         }
     }
 }

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -17,8 +18,12 @@ class HostAddressesTest {
     private Optional<String> answer = Optional.empty();
     private final HostAddresses hosts = new HostAddresses(this::resolve, asked::add, clocks);
 
-    private InetAddress resolve(String host) throws UnknownHostException {
-        return InetAddress.getByName(answer.orElseThrow(() -> new UnknownHostException(host)));
+    private InetAddress[] resolve(String host) throws UnknownHostException {
+        return InetAddress.getAllByName(answer.orElseThrow(() -> new UnknownHostException(host)));
+    }
+
+    private static List<InetSocketAddress> only(String host) {
+        return List.of(new InetSocketAddress(host, 7946));
     }
 
     private void resolverAnswers(String address) {
@@ -31,13 +36,13 @@ class HostAddressesTest {
         var first = hosts.find("n1.example:7946");
         assertThat(first).isNotDone();
         resolverAnswers("192.0.2.1");
-        assertThat(first).isCompletedWithValue(new InetSocketAddress("192.0.2.1", 7946));
+        assertThat(first).isCompletedWithValue(only("192.0.2.1"));
         assertThat(asked).isEmpty();
 
         clocks.pass(HostAddresses.RESOLVE_AGAIN.toNanos());
-        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(new InetSocketAddress("192.0.2.1", 7946));
+        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(only("192.0.2.1"));
         resolverAnswers("192.0.2.2");
-        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(new InetSocketAddress("192.0.2.2", 7946));
+        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(only("192.0.2.2"));
     }
 
     @Test
@@ -60,6 +65,6 @@ class HostAddressesTest {
         answer = Optional.empty();
         asked.remove().run();
 
-        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(new InetSocketAddress("192.0.2.1", 7946));
+        assertThat(hosts.find("n1.example:7946")).isCompletedWithValue(only("192.0.2.1"));
     }
 }

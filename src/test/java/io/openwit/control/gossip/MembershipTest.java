@@ -105,15 +105,34 @@ class MembershipTest {
 
     @Test
     void aSeedMayBeDownAtTheStart() throws IOException {
-        int port;
-        try (DatagramSocket free = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = freePort();
         with(TestMember.start("n2", port));
         with(TestMember.start("n3", port));
 
         with(TestMember.start("n1", 1, port, TestMember.SECRET));
         awaitAlive("n1.1", "n2.1", "n3.1");
+    }
+
+    @Test
+    void nodesFindEachOtherByOneNameThatListsEachOfThemFirst() throws IOException {
+        int port = freePort();
+        for (int node = 1; node <= 2; node++) {
+            String own = "127.0.0." + node;
+            InetAddress[] listed = {
+                InetAddress.ofLiteral(own), InetAddress.ofLiteral("::1"), InetAddress.ofLiteral("127.0.0." + (3 - node))
+            };
+            GossipConfig config = new GossipConfig(own, port, own, 0, List.of("all.test:" + port));
+            with(TestMember.start("n" + node, 1, config, TestMember.SECRET,
+                    host -> host.equals("all.test") ? listed : new InetAddress[] {InetAddress.ofLiteral(host)}));
+        }
+
+        awaitAlive("n1.1", "n2.1");
+    }
+
+    private static int freePort() throws IOException {
+        try (DatagramSocket free = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            return free.getLocalPort();
+        }
     }
 
     @Test

@@ -12,12 +12,14 @@ import io.openwit.model.RoutingPlan;
 import io.openwit.process.SystemClocks;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /// A member of a cluster in the test's process, on 127.0.0.1.
 final class TestMember {
@@ -34,7 +36,15 @@ final class TestMember {
     /// @param port 0 for a free one
     static TestMember start(String node, long epoch, int port, SharedSecret secret, Integer... seeds)
             throws IOException {
-        TestMember member = new TestMember(node, epoch, port, secret, List.of(seeds));
+        List<String> addresses = Stream.of(seeds).map(seed -> "127.0.0.1:" + seed).toList();
+        GossipConfig config = new GossipConfig("127.0.0.1", port, "127.0.0.1", 0, addresses);
+        return start(node, epoch, config, secret, InetAddress::getAllByName);
+    }
+
+    static TestMember start(
+            String node, long epoch, GossipConfig config, SharedSecret secret, HostAddresses.Resolver resolver)
+            throws IOException {
+        TestMember member = new TestMember(node, epoch, config, secret, resolver);
         member.membership.join();
         return member;
     }
@@ -43,18 +53,17 @@ final class TestMember {
         return start(node, 1, 0, SECRET, seeds);
     }
 
-    private TestMember(String node, long epoch, int port, SharedSecret secret, List<Integer> seeds)
+    private TestMember(
+            String node, long epoch, GossipConfig config, SharedSecret secret, HostAddresses.Resolver resolver)
             throws IOException {
         membership = Membership.open(
-                new GossipConfig(
-                        "127.0.0.1", port, "127.0.0.1", 0,
-                        seeds.stream().map(seed -> "127.0.0.1:" + seed).toList()),
+                config,
                 self(node, epoch, MemberState.JOINING),
                 () -> secret,
                 new SystemClocks(),
                 new Random(SEEDS.incrementAndGet()),
                 telemetry,
-                Runnable::run);
+                new HostAddresses(resolver, Runnable::run, new SystemClocks()));
         receiver = Thread.ofPlatform().name("gossip-" + node).daemon(true).start(() -> {
             while (!stopping) {
                 if (!membership.receiver().step()) {
@@ -89,7 +98,7 @@ final class TestMember {
 
     /// Ends the member without a goodbye, as a kill does.
     void kill() {
-        ((GossipTransport) membership.receiver()).stop().block();
+        membership.close();
     }
 
     void leave() {

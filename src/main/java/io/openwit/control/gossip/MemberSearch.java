@@ -1,0 +1,142 @@
+package io.openwit.control.gossip;
+
+import io.openwit.control.gossip.MemberRecords.Entry;
+import io.openwit.model.Clocks;
+import io.scalecube.cluster.Member;
+import io.scalecube.cluster.membership.MemberStatus;
+import io.scalecube.cluster.membership.MembershipProtocolImpl;
+import io.scalecube.cluster.transport.api.Message;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/// Looks for members that this node does not know, as long as it runs. Thread-safe.
+///
+/// In each round it sends the record of this node to some addresses of seeds. A node that is there adds this one to its
+/// members and answers with its table, which scalecube-cluster merges. So two parts of a cluster become one again.
+///
+/// Design note: the library gets no seeds, because it takes one address for each, and its list cannot change.
+final class MemberSearch {
+    /// The pause between two rounds in a small cluster.
+    static final Duration ROUND = Duration.ofSeconds(1);
+
+    /// The pause grows by this for each member, so that a whole cluster asks no more often than four nodes.
+    static final Duration ROUND_PER_MEMBER = ROUND.dividedBy(4);
+
+    /// Addresses of one kind that are asked in a round.
+    static final int ASKED = 8;
+
+    /// The same while this node knows no other one.
+    static final int ASKED_ALONE = 32;
+
+    /// Begins the correlation id of a question, which its answer repeats. The address that was asked follows.
+    private static final String QUESTION = "search ";
+
+    private final Member self;
+    private final Seeds seeds;
+    private final Map<String, String> alive;
+    private final BiConsumer<String, Message> send;
+    private final Clocks clocks;
+    private final Rotation ofSeeds = new Rotation();
+
+    /// The last answer from each address that is still asked.
+    private final Map<String, Answer> answers = new HashMap<>();
+
+    private volatile boolean isDue = true;
+    private long roundNanos;
+
+    /// @param starts the names of the other members that the answering node takes for alive
+    private record Answer(List<String> starts) {}
+
+    /// @param self this node in the library's tables
+    /// @param alive the address of each other member that is alive, by the name of its start; changed by the caller
+    /// @param send takes an address and a message
+    MemberSearch(
+            Member self, Seeds seeds, Map<String, String> alive, BiConsumer<String, Message> send, Clocks clocks) {
+        this.self = self;
+        this.seeds = seeds;
+        this.alive = alive;
+        this.send = send;
+        this.clocks = clocks;
+    }
+
+    /// Lets the next [#step] begin a round.
+    void hurry() {
+        isDue = true;
+    }
+
+    /// Asks some addresses if a round is due.
+    ///
+    /// @return whether a round was due
+    synchronized boolean step() {
+        long now = clocks.monotonicNanos();
+        if (!isDue && now - roundNanos < Math.max(ROUND.toNanos(), ROUND_PER_MEMBER.toNanos() * (alive.size() + 1))) {
+            return false;
+        }
+        roundNanos = now;
+        seeds.resolve();
+        isDue = false;
+        Set<String> candidates = new HashSet<>(seeds.addresses());
+        answers.keySet().retainAll(candidates);
+        candidates.removeAll(Set.copyOf(alive.values()));
+        int limit = alive.isEmpty() ? ASKED_ALONE : ASKED;
+        List<String> asked = new ArrayList<>(ofSeeds.take(candidates, limit));
+        asked.forEach(address -> send.accept(address, question(address)));
+        return true;
+    }
+
+    /// The lowest incarnation overrides nothing that the other node knows about this one.
+    private Message question(String address) {
+        return Message.withData(MemberRecords.tableOf(List.of(new Entry(self, MemberStatus.ALIVE, 0))))
+                .qualifier(MembershipProtocolImpl.SYNC)
+                .correlationId(QUESTION + address)
+                .sender(self.address())
+                .build();
+    }
+
+    /// Notes the answers, and the questions that this node has sent to itself.
+    ///
+    /// @return the message for the library; empty if it gets none
+    Optional<Message> inspect(Message message) {
+        String id = message.correlationId();
+        if (id == null || !id.startsWith(QUESTION) || !MemberRecords.hasTable(message)) {
+            return Optional.of(message);
+        }
+        String asked = id.substring(QUESTION.length());
+        if (MembershipProtocolImpl.SYNC_ACK.equals(message.qualifier())) {
+            note(asked, message);
+            // The library ignores an answer with a correlation id that is not its own.
+            return Optional.of(Message.with(message).correlationId(null).build());
+        }
+        if (self.address().equals(message.sender())) {
+            seeds.markOwn(asked);
+            return Optional.empty();
+        }
+        return Optional.of(message);
+    }
+
+    private synchronized void note(String asked, Message answer) {
+        // The library takes a record with this node's address for that of an earlier start, and ignores it.
+        List<String> starts = MemberRecords.table(answer).stream()
+                .filter(entry -> entry.status() == MemberStatus.ALIVE)
+                .map(Entry::member)
+                .filter(member -> !member.address().equals(self.address()))
+                .map(Member::id)
+                .toList();
+        answers.put(asked, new Answer(starts));
+    }
+
+    /// Whether all seeds have answered, and all members that they have named.
+    synchronized boolean isComplete() {
+        return seeds.foreign().stream()
+                .map(seeds::foreignAddresses)
+                .allMatch(addresses -> !addresses.isEmpty() && answers.keySet().containsAll(addresses))
+                && answers.values().stream().allMatch(answer -> alive.keySet().containsAll(answer.starts()));
+    }
+}
