@@ -27,6 +27,7 @@ import java.util.function.LongConsumer;
 public final class ArchiveRestore {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
+    private final RestoreShare share;
     private final Consumer<ArchiveDamage> damages;
     private final Consumer<Counts> progress;
 
@@ -42,7 +43,7 @@ public final class ArchiveRestore {
 
     /// The progress of a restore.
     ///
-    /// @param batches number of batches selected so far
+    /// @param batches number of batches selected so far, without those of other endpoints
     /// @param answered batches acknowledged in this run
     /// @param answeredBefore batches acknowledged in an earlier run, which are not sent again
     /// @param refused batches refused by the endpoint
@@ -57,15 +58,18 @@ public final class ArchiveRestore {
         }
     }
 
+    /// @param share says which of the selected batches belong to the endpoint
     /// @param damages receives damage that prevents a batch from being sent
     /// @param progress called after each batch that was sent
     public ArchiveRestore(
             ArchiveReader reader,
             ArchiveSelection selection,
+            RestoreShare share,
             Consumer<ArchiveDamage> damages,
             Consumer<Counts> progress) {
         this.reader = reader;
         this.selection = selection;
+        this.share = share;
         this.damages = ArchiveDamage.once(damages);
         this.progress = progress;
     }
@@ -131,8 +135,7 @@ public final class ArchiveRestore {
             }
             try (ArchivedStream stream = ArchivedStream.open(reader.disk(), file.path())) {
                 for (Archived batch : file.batches()) {
-                    // The archive can contain a batch twice if its state was lost after a crash.
-                    if (selection.holds(batch) && chosen.add(batch.id())) {
+                    if (choose(file, batch)) {
                         batches++;
                         restore(file, stream, batch, endpoint, restored);
                     }
@@ -141,14 +144,21 @@ public final class ArchiveRestore {
                 if (!last) {
                     return false;
                 }
-                long lost = file.batches().stream().filter(selection::holds).count();
+                long lost = file.batches().stream().filter(batch -> choose(file, batch)).count();
                 batches += lost;
                 damaged += lost;
-                damages.accept(new ArchiveDamage(file.path(), 0, file.rows(), "the file is missing"));
+                if (lost > 0) {
+                    damages.accept(new ArchiveDamage(file.path(), 0, file.rows(), "the file is missing"));
+                }
             }
             done.add(file.path());
         }
         return true;
+    }
+
+    private boolean choose(ArchivedFile file, Archived batch) {
+        // The archive can contain a batch twice if its state was lost after a crash.
+        return selection.holds(batch) && chosen.add(batch.id()) && share.takes(file.tenant(), batch);
     }
 
     private void restore(

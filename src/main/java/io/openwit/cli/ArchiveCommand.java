@@ -8,8 +8,11 @@ import io.openwit.archive.ArchiveSelection;
 import io.openwit.archive.ArchiveVerifier;
 import io.openwit.archive.ArchivedFile;
 import io.openwit.archive.CatalogueEntry.Archived;
+import io.openwit.archive.RestoreShare;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileDisk;
+import io.openwit.handoff.Destination;
+import io.openwit.handoff.EndpointHistory;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Resender;
@@ -32,6 +35,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -232,8 +237,9 @@ final class ArchiveCommand extends CommandGroup {
             name = "restore",
             description = {
                 "Sends batches to a Flight endpoint again, each with its own id.",
-                "Storage drops the batches that it already has. A restore that was interrupted continues if it is"
-                        + " called again with the same --state."
+                "Storage drops the batches that it already has. If the node had several endpoints, each gets only its"
+                        + " own batches. A restore that was interrupted continues if it is called again with the same"
+                        + " --state."
             },
             mixinStandardHelpOptions = true)
     static final class Restore implements Callable<Integer> {
@@ -246,10 +252,20 @@ final class ArchiveCommand extends CommandGroup {
         @Option(
                 names = "--endpoint",
                 defaultValue = "grpc://127.0.0.1:9401",
-                paramLabel = "grpc://HOST:PORT",
-                description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. Default:"
-                        + " ${DEFAULT-VALUE}")
+                paramLabel = "[NAME=]grpc://HOST:PORT",
+                description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. With"
+                        + " NAME, it gets the batches of the node's endpoint of that name. Default: ${DEFAULT-VALUE}")
         private String endpoint;
+
+        @Option(names = "--all", description = "Also sends the batches that belong to other endpoints of the node.")
+        private boolean all;
+
+        @Option(
+                names = "--assume-endpoints",
+                paramLabel = "LIST",
+                description = "The node's handoff.flight.endpoints, separated by commas, for the batches whose endpoint"
+                        + " the archive does not know.")
+        private @Nullable String assumed;
 
         @Mixin
         private FlightOptions flight = new FlightOptions();
@@ -287,9 +303,11 @@ final class ArchiveCommand extends CommandGroup {
             PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
             Damages damages = new Damages(err);
+            RestoreShare share = all ? RestoreShare.all() : share(disk, reader, config.endpoint());
             ArchiveRestore.Counts counts;
             try (Resender resender = new Resender(config, clocks)) {
-                ArchiveRestore restore = new ArchiveRestore(reader, selection, damages::print, this::showProgress);
+                ArchiveRestore restore =
+                        new ArchiveRestore(reader, selection, share, damages::print, this::showProgress);
                 counts = restore.run(
                         resender,
                         disk,
@@ -301,17 +319,39 @@ final class ArchiveCommand extends CommandGroup {
                 throw CommandException.failed(
                         "the restore stopped: " + e.getMessage() + "; the same command continues it", e);
             }
+            share.leftOut().forEach(line -> out.println("left out: " + line));
             out.printf(
                     Locale.ROOT,
                     "%d batches: %d answered, %d answered before, %d refused, %d damaged; %d rows, %d bytes%n",
                     counts.batches(), counts.answered(), counts.answeredBefore(), counts.refused(), counts.damaged(),
                     counts.rows(), counts.bytes());
-            return counts.complete() && damages.count == 0 ? ExitCode.DONE : ExitCode.FAILED;
+            boolean hasEverything = counts.complete() && damages.count == 0 && !share.hasLeftOutUnknown();
+            return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
+        }
+
+        private RestoreShare share(Disk disk, ArchiveReader reader, FlightEndpoint to) throws CommandException {
+            Consumer<String> warnings = line -> spec.commandLine().getErr().println("openwit: warning: " + line);
+            try {
+                EndpointHistory history = EndpointHistory.read(disk, reader.directory(), warnings);
+                if (assumed != null) {
+                    history = history.assuming(
+                            Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList());
+                }
+                return RestoreShare.of(history, name(), to, warnings);
+            } catch (IOException e) {
+                throw archiveOptions.unreadable(e);
+            } catch (IllegalArgumentException e) {
+                throw CommandException.usage(String.valueOf(e.getMessage()), e);
+            }
+        }
+
+        private Optional<String> name() {
+            return endpoint.contains("=") ? Optional.of(Destination.parse(endpoint).name()) : Optional.empty();
         }
 
         private HandoffConfig config() throws CommandException {
             try {
-                return flight.to(FlightEndpoint.parse(endpoint), 1);
+                return flight.to(FlightEndpoint.parse(endpoint.substring(endpoint.indexOf('=') + 1)), 1);
             } catch (IllegalArgumentException e) {
                 throw CommandException.usage(String.valueOf(e.getMessage()), e);
             }

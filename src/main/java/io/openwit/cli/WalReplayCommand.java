@@ -43,7 +43,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             paramLabel = "[NAME=]grpc://HOST:PORT",
             description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. If the node had"
                     + " several endpoints, repeat the option with the values of handoff.flight.endpoints. A single"
-                    + " endpoint gets all batches. Default: ${DEFAULT-VALUE}")
+                    + " endpoint that is none of them gets all batches. Default: ${DEFAULT-VALUE}")
     private List<String> endpoints;
 
     @Mixin

@@ -1,32 +1,23 @@
 package io.openwit.handoff;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.RoutingTable;
 import io.openwit.model.TenantId;
 import io.openwit.wal.Followers;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 
 /// Says which endpoint each batch of the WAL goes to. Rendezvous hashing gives each tenant one endpoint of a list.
 ///
@@ -41,34 +32,15 @@ import java.util.zip.CRC32C;
 /// ```
 ///
 /// A list is removed when each of its endpoints has answered all batches of that list. Batches before the first list go
-/// nowhere. Immutable.
+/// nowhere. [EndpointHistory] keeps the lists for the archive. Immutable.
 public final class BatchDestinations {
     /// The largest number of endpoints, with those that have left the list and are still owed batches.
     public static final int MAX_ENDPOINTS = 64;
 
     private static final Logger LOG = Logger.getLogger(BatchDestinations.class.getName());
-    private static final String FILE = "endpoints.txt";
-    private static final String CHECKSUM = "crc32c ";
 
     /// The lists by the position from which they count.
-    private final TreeMap<Long, Era> eras;
-
-    /// One list of endpoints.
-    private record Era(List<Destination> endpoints, RoutingTable table) {
-        static Era of(Collection<Destination> endpoints) {
-            List<Destination> sorted =
-                    endpoints.stream().sorted(Comparator.comparing(Destination::name)).toList();
-            return new Era(sorted, new RoutingTable(names(sorted)));
-        }
-
-        static List<String> names(List<Destination> endpoints) {
-            return endpoints.stream().map(Destination::name).toList();
-        }
-
-        Destination of(TenantId tenant) {
-            return endpoints.get(table.route(tenant, 0));
-        }
-    }
+    private final TreeMap<Long, EndpointList> eras;
 
     /// Reads the stored lists, adds the configured one if it differs from the last, and makes the result durable.
     ///
@@ -78,11 +50,11 @@ public final class BatchDestinations {
     /// @throws IOException the disk failed, there are too many endpoints, or the file is damaged and there are several
     ///     endpoints; the message says what to do
     public static BatchDestinations open(Disk disk, Path directory, Wal wal, List<Destination> now) throws IOException {
-        Path path = directory.resolve(FILE);
-        String before = disk.exists(path) ? read(disk, path) : "";
+        Path path = directory.resolve(EndpointFile.NAME);
+        String before = EndpointFile.read(disk, path);
         BatchDestinations destinations = new BatchDestinations(erasOf(path, before, wal, now));
         if (destinations.eras.isEmpty()) {
-            destinations.eras.put(firstOfAll(wal), Era.of(now));
+            destinations.eras.put(firstOfAll(wal), EndpointList.of(now));
         }
         destinations.change(now, wal.durable().bytes());
         destinations.forgetWhatIsDone(wal);
@@ -92,7 +64,7 @@ public final class BatchDestinations {
         }
         String after = destinations.text();
         if (!after.equals(before)) {
-            disk.replace(path, ByteBuffer.wrap(after.getBytes(UTF_8)));
+            EndpointFile.write(disk, path, after);
         }
         destinations.updateFollowers(wal.followers());
         return destinations;
@@ -103,23 +75,23 @@ public final class BatchDestinations {
     /// @return empty if there are none, as in the WAL of an earlier release
     /// @throws IllegalArgumentException the file is damaged; the message says how
     static Optional<BatchDestinations> peek(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(FILE);
-        TreeMap<Long, Era> eras = parse(disk.exists(path) ? read(disk, path) : "");
+        Path path = directory.resolve(EndpointFile.NAME);
+        TreeMap<Long, EndpointList> eras = parse(EndpointFile.read(disk, path));
         return eras.isEmpty() ? Optional.empty() : Optional.of(new BatchDestinations(eras));
     }
 
     /// One list, which counts from a position on.
     static BatchDestinations from(WalPosition first, List<Destination> endpoints) {
-        return new BatchDestinations(new TreeMap<>(Map.of(first.bytes(), Era.of(endpoints))));
+        return new BatchDestinations(new TreeMap<>(Map.of(first.bytes(), EndpointList.of(endpoints))));
     }
 
-    private BatchDestinations(TreeMap<Long, Era> eras) {
+    private BatchDestinations(TreeMap<Long, EndpointList> eras) {
         this.eras = eras;
     }
 
     /// Reads the lists. If the file is damaged and there was never more than one endpoint, there are none, and that
     /// endpoint gets all that is left.
-    private static TreeMap<Long, Era> erasOf(Path path, String text, Wal wal, List<Destination> now)
+    private static TreeMap<Long, EndpointList> erasOf(Path path, String text, Wal wal, List<Destination> now)
             throws IOException {
         try {
             return parse(text);
@@ -139,29 +111,13 @@ public final class BatchDestinations {
         }
     }
 
-    private static TreeMap<Long, Era> parse(String text) {
-        TreeMap<Long, Era> eras = new TreeMap<>();
-        int checksumAt = text.indexOf(CHECKSUM);
-        String lists = checksumAt < 0 ? text : text.substring(0, checksumAt);
-        // Earlier releases wrote no checksum.
-        if (checksumAt >= 0 && !text.substring(checksumAt).equals(checksum(lists))) {
-            throw new IllegalArgumentException("its checksum does not match");
-        }
-        for (String line : lists.lines().toList()) {
+    private static TreeMap<Long, EndpointList> parse(String text) {
+        TreeMap<Long, EndpointList> eras = new TreeMap<>();
+        for (String line : EndpointFile.lines(text)) {
             String[] words = line.split(" ");
-            List<Destination> endpoints = new ArrayList<>();
-            for (int i = 1; i < words.length; i++) {
-                endpoints.add(Destination.parse(words[i]));
-            }
-            eras.put(Long.parseLong(words[0]), Era.of(endpoints));
+            eras.put(Long.parseLong(words[0]), EndpointList.of(EndpointFile.endpoints(words, 1)));
         }
         return eras;
-    }
-
-    private static String checksum(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(UTF_8));
-        return CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
     }
 
     /// Finds where the first list begins if there is no file, as in the WAL of an earlier release. All endpoints then
@@ -186,10 +142,10 @@ public final class BatchDestinations {
         Map<String, Destination> present = new LinkedHashMap<>();
         now.forEach(endpoint -> present.put(endpoint.name(), endpoint));
         // An endpoint that has moved gets older batches at the new address too.
-        eras.replaceAll((position, era) -> Era.of(era.endpoints().stream()
+        eras.replaceAll((position, era) -> EndpointList.of(era.endpoints().stream()
                 .map(endpoint -> whereItIs(endpoint, present))
                 .toList()));
-        Era next = Era.of(now);
+        EndpointList next = EndpointList.of(now);
         boolean beginsAnew = eras.lastKey() > end;
         if (beginsAnew) {
             // The WAL or its end was deleted, so its positions are used again.
@@ -238,7 +194,7 @@ public final class BatchDestinations {
     /// The configured endpoints, and those that have left the list and are still owed batches.
     public List<Destination> endpoints() {
         Map<String, Destination> all = new LinkedHashMap<>();
-        for (Era era : eras.descendingMap().values()) {
+        for (EndpointList era : eras.descendingMap().values()) {
             era.endpoints().forEach(endpoint -> all.putIfAbsent(endpoint.name(), endpoint));
         }
         return List.copyOf(all.values());
@@ -251,7 +207,7 @@ public final class BatchDestinations {
 
     /// The position before which no batch goes to the endpoint.
     WalPosition firstOf(Destination endpoint) {
-        for (Map.Entry<Long, Era> era : eras.entrySet()) {
+        for (Map.Entry<Long, EndpointList> era : eras.entrySet()) {
             if (era.getValue().endpoints().contains(endpoint)) {
                 return new WalPosition(era.getKey());
             }
@@ -279,7 +235,7 @@ public final class BatchDestinations {
     ///
     /// @param written where the batch was written first
     Destination of(WalPosition written, TenantId tenant) {
-        Map.Entry<Long, Era> era = eras.floorEntry(written.bytes());
+        Map.Entry<Long, EndpointList> era = eras.floorEntry(written.bytes());
         return (era == null ? eras.firstEntry() : era).getValue().of(tenant);
     }
 
@@ -288,21 +244,14 @@ public final class BatchDestinations {
         return eras.lastEntry().getValue().of(tenant);
     }
 
-    private String text() {
-        StringBuilder text = new StringBuilder();
-        eras.forEach((from, era) -> {
-            text.append(from);
-            era.endpoints().forEach(endpoint -> text.append(' ').append(endpoint));
-            text.append('\n');
-        });
-        return text + checksum(text.toString());
+    /// The lists by the position from which they count.
+    NavigableMap<Long, EndpointList> lists() {
+        return Collections.unmodifiableNavigableMap(eras);
     }
 
-    private static String read(Disk disk, Path path) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(text, 0);
-            return new String(text.array(), 0, text.position(), UTF_8);
-        }
+    private String text() {
+        return EndpointFile.text(eras.entrySet().stream()
+                .map(era -> era.getKey() + " " + EndpointFile.words(era.getValue().endpoints()))
+                .toList());
     }
 }

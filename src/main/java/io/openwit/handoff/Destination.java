@@ -28,6 +28,11 @@ public record Destination(String name, FlightEndpoint endpoint) {
         return new Destination(sign < 0 ? usual : text.substring(0, sign), endpoint);
     }
 
+    /// Whether this is the other endpoint, by its name or by its address.
+    boolean standsFor(Destination other) {
+        return name.equals(other.name) || endpoint.isAt(other.endpoint);
+    }
+
     /// The name of the [Follower] that brings batches to this endpoint.
     public String follower() {
         return name.equals(ONLY) ? ONLY : ONLY + "." + name;

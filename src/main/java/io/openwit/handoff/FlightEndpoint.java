@@ -27,6 +27,11 @@ public record FlightEndpoint(String host, int port, boolean tls) {
         return new FlightEndpoint(host, port, true);
     }
 
+    /// Whether both name the same host and port, with or without TLS.
+    public boolean isAt(FlightEndpoint other) {
+        return port == other.port && host.equalsIgnoreCase(other.host);
+    }
+
     /// @throws IllegalArgumentException the text is no such address; the message says what is wrong
     public static FlightEndpoint parse(String text) {
         URI uri;

@@ -65,6 +65,12 @@ final class OwedBatches {
         this.positions = positions;
     }
 
+    /// Whether the node has this endpoint, by its name or by its address, beside others.
+    boolean isOneOfSeveral(Destination endpoint) {
+        return lists.lists().values().stream().anyMatch(list -> list.endpoints().size() > 1)
+                && lists.endpoints().stream().anyMatch(endpoint::standsFor);
+    }
+
     /// The position before which nothing is owed.
     WalPosition first() {
         WalPosition least = least(positions.values()).orElse(WalPosition.BEGINNING);

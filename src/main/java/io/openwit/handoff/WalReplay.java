@@ -34,6 +34,9 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
     private final List<Way> ways = new ArrayList<>();
     private final UniqueRows uniqueRows = new UniqueRows();
 
+    /// Whether the only way takes the batches of all endpoints of the node.
+    private final boolean oneTakesAll;
+
     /// Endpoints of the node that no way leads to, and that the listener knows about.
     private final Set<Destination> unnamed = new HashSet<>();
 
@@ -100,8 +103,8 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
     }
 
     /// @param wal of a node that does not run
-    /// @param endpoints one that gets all batches, or several. Of several, each gets the batches that the node has
-    ///     assigned to an endpoint with this name
+    /// @param endpoints each gets the batches that the node has assigned to an endpoint with this name or address. A
+    ///     single one gets all batches, unless it is one of several that the node has
     /// @param before the batches that an earlier run has delivered; takes those of this run
     /// @throws IOException the WAL or a token file cannot be read
     public WalReplay(
@@ -116,6 +119,7 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
         this.before = before;
         this.listener = listener;
         owed = OwedBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
+        oneTakesAll = endpoints.size() == 1 && endpoints.keySet().stream().noneMatch(owed::isOneOfSeveral);
         try {
             for (Map.Entry<Destination, HandoffConfig> endpoint : endpoints.entrySet()) {
                 Way way = new Way(endpoint.getKey(), new Resender(endpoint.getValue(), clocks));
@@ -189,10 +193,12 @@ public final class WalReplay implements WalVerifier.BatchReader, AutoCloseable {
             answeredBefore++;
             return null;
         }
-        for (Way way : ways) {
-            if (ways.size() == 1 || way.to.name().equals(owner.get().name())) {
-                return way.failed ? null : way;
-            }
+        Optional<Way> way = ways.stream()
+                .filter(each -> each.to.name().equals(owner.get().name()))
+                .findFirst()
+                .or(() -> ways.stream().filter(each -> oneTakesAll || each.to.standsFor(owner.get())).findFirst());
+        if (way.isPresent()) {
+            return way.get().failed ? null : way.get();
         }
         if (unnamed.add(owner.get())) {
             listener.undelivered("the batches of the node's endpoint " + owner.get() + " are not sent: add --endpoint "

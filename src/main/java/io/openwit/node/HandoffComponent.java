@@ -6,7 +6,9 @@ import io.openwit.deadletter.BatchLetter;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.BatchDestinations;
 import io.openwit.handoff.Destination;
+import io.openwit.handoff.EndpointHistory;
 import io.openwit.handoff.EpochNotice;
+import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.SetAside;
@@ -46,10 +48,13 @@ final class HandoffComponent {
     /// Limits how long an endpoint may take to tell an epoch. The clock gives one in its place.
     private static final Duration EPOCH_TIMEOUT = Duration.ofSeconds(2);
 
+    private static final String NOT_RECORDED = "the archive cannot record the endpoints before the next start: ";
+
     private final Wiring wiring;
     private final IngestNode node;
     private final Target target;
     private final BatchDestinations destinations;
+    private final EndpointHistory history;
     private final RefusedBatches letters;
 
     /// Writes dead letters, so that the threads that send batches do not wait for the disk.
@@ -74,7 +79,13 @@ final class HandoffComponent {
         this.wiring = wiring;
         this.node = node;
         this.target = target;
+        Path archive = wiring.directory().resolve("archive");
+        Optional<EndpointHistory> earlier = readHistory(disk, archive, directory);
         destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
+        history = earlier.orElse(EndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
+        if (earlier.isPresent() && (wiring.get(ConfigKeys.ARCHIVE_ENABLED) || disk.exists(archive))) {
+            writeHistory(disk, archive);
+        }
         letters = new RefusedBatches(
                 wiring.config(),
                 disk,
@@ -103,6 +114,24 @@ final class HandoffComponent {
                     new SplittableRandom(wiring.random().nextLong()),
                     wiring.telemetry());
             senders.add(new Sender(to, follower, handoff));
+        }
+    }
+
+    /// @return empty if the archive cannot be read, which stops no node
+    private Optional<EndpointHistory> readHistory(Disk disk, Path archive, Path wal) {
+        try {
+            return Optional.of(EndpointHistory.before(disk, archive, wal, node.node(), node.epoch()));
+        } catch (IOException e) {
+            LOG.warning(NOT_RECORDED + e);
+            return Optional.empty();
+        }
+    }
+
+    private void writeHistory(Disk disk, Path archive) {
+        try {
+            history.write(disk, archive);
+        } catch (IOException e) {
+            LOG.warning(NOT_RECORDED + e);
         }
     }
 
@@ -149,10 +178,12 @@ final class HandoffComponent {
                 inside);
     }
 
-    /// The endpoint that has refused the letter, or the tenant's present endpoint if that one is gone.
+    /// The endpoint that has refused the letter, also if it has moved, or the tenant's present endpoint if that one is
+    /// gone.
     private Destination endpointOf(BatchLetter letter) {
+        Optional<FlightEndpoint> address = history.lastAddressOf(letter.endpoint());
         return destinations.endpoints().stream()
-                .filter(to -> to.endpoint().toString().equals(letter.endpoint()))
+                .filter(to -> address.filter(to.endpoint()::isAt).isPresent())
                 .findFirst()
                 .orElseGet(() -> destinations.of(letter.tenant()));
     }

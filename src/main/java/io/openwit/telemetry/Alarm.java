@@ -98,7 +98,8 @@ public enum Alarm {
     DEAD_LETTERS_DAMAGED(
             "dead-letters-damaged",
             "The file of a dead letter is damaged, so the letter cannot be sent again.",
-            "Send a batch again with `./openwit archive restore`. Replace any other file by its copy from a backup."),
+            "Send a batch again with `./openwit archive restore`, once for each endpoint. Replace any other file by its"
+                    + " copy from a backup."),
     DEAD_LETTERS_FULL(
             "dead-letters-full",
             "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
@@ -323,12 +324,14 @@ public enum Alarm {
             "wal-damaged",
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit"
-                    + " archive restore` sends what the archive has. Then remove those files."),
+                    + " archive restore`, once for each endpoint, sends what the archive has. Then remove those"
+                    + " files."),
     WAL_END_MISSING(
             "wal-end-missing",
             "The WAL ends before a position that a follower had reached: its last segment is missing or was never"
                     + " forced.",
-            "Run `./openwit wal verify DIR`. `./openwit archive restore` sends what the archive has."),
+            "Run `./openwit wal verify DIR`. `./openwit archive restore`, once for each endpoint, sends what the"
+                    + " archive has."),
     WAL_FULL(
             "wal-full",
             "The WAL has reached `processing.wal.max_bytes`, or its volume is full. Clients are told to retry;"
@@ -347,7 +350,8 @@ public enum Alarm {
     WAL_SEGMENT_MISSING(
             "wal-segment-missing",
             "Another program has deleted a segment of the WAL.",
-            "`./openwit wal verify DIR` shows which one. `./openwit archive restore` sends what the archive has.");
+            "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each endpoint, sends"
+                    + " what the archive has.");
 
     private final String label;
     private final String placeholder;

@@ -453,7 +453,7 @@ class ArchiveFilesTest {
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, 1 << 20,
                 Duration.ofSeconds(3));
         try (Resender endpoint = new Resender(config, new RealClocks())) {
-            return new ArchiveRestore(reader(), selection, damages::add, counts -> {})
+            return new ArchiveRestore(reader(), selection, RestoreShare.all(), damages::add, counts -> {})
                     .run(endpoint, new FileDisk(), state(), before -> resumed = before, refusals::add);
         }
     }

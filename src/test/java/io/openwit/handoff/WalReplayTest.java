@@ -247,6 +247,11 @@ class WalReplayTest {
             assertThat(other.timesReceived()).containsOnlyKeys(ofB);
             assertThat(undelivered).singleElement().asString().contains("--endpoint b=grpc://HOST:PORT");
         }
+        try (FakeStorage oneOfTwo = new FakeStorage(0)) {
+            assertThat(replay(copy, Map.of("b", oneOfTwo), Optional.empty()).complete()).isFalse();
+            assertThat(oneOfTwo.timesReceived()).containsOnlyKeys(ofB);
+            assertThat(undelivered).singleElement().asString().contains("--endpoint a=grpc://HOST:PORT");
+        }
         try (FakeStorage only = new FakeStorage(0)) {
             assertThat(replay(copy, only).complete()).isTrue();
             assertThat(only.timesReceived()).containsOnlyKeys(owners.keySet());

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.FakeStorage.Received;
+import io.openwit.model.RoutingTable;
+import io.openwit.model.TenantId;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -80,6 +82,39 @@ class SeveralEndpointsTest {
                 }
             }
         }
+    }
+
+    @Test
+    void aDeadLetterFollowsItsEndpointToANewAddressAlthoughItsTenantHasMoved() throws Exception {
+        RoutingTable two = new RoutingTable(List.of("a", "b"));
+        String ofA = TENANTS.stream().filter(name -> two.route(new TenantId(name), 0) == 0).findFirst().orElseThrow();
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        try (FakeStorage a = new FakeStorage(0);
+                FakeStorage b = new FakeStorage(0);
+                FakeStorage movedB = new FakeStorage(0)) {
+            b.react((batch, answers) -> {});
+            settings.put("handoff.flight.endpoints", "[b=grpc://127.0.0.1:" + b.port() + "]");
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                Otlp.post(node, "logs", Otlp.logs("shop", FIRST, 1), "X-OpenWit-Tenant", ofA);
+                await().atMost(Duration.ofSeconds(30)).until(() -> !b.received().isEmpty());
+                deadletter(node, "set-aside", FakeStorage.idOf(b.received().getFirst().metadata()));
+            }
+
+            settings.put("handoff.flight.endpoints",
+                    "[a=grpc://127.0.0.1:" + a.port() + ", b=grpc://127.0.0.1:" + movedB.port() + "]");
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                deadletter(node, "redrive", FakeStorage.idOf(b.received().getFirst().metadata()));
+            }
+
+            assertThat(rows(movedB, FIRST)).containsExactly(ofA);
+            assertThat(a.received()).isEmpty();
+        }
+    }
+
+    private void deadletter(RunningNode node, String command, String batch) throws Exception {
+        String url = node.url("admin", "").toString();
+        Ended ended = Ended.openwit(directory, "deadletter", command, batch, "--url", url);
+        assertThat(ended.code()).as(ended.errors()).isZero();
     }
 
     /// Waits until Postgres shows all batches of these tenants as stored, and at least one batch of each other tenant
