@@ -6,10 +6,12 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.openwit.flight.OtherEndpoints;
 import io.openwit.flight.SenderEpoch;
 import io.openwit.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -17,33 +19,58 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Tells an endpoint once that this node has started, so that the endpoint refuses what earlier starts of the node
-/// still send. Without it, a replaced process could send until the first batch of its successor arrives.
+/// Tells an endpoint that this node has started, so that the endpoint refuses what earlier starts of the node still
+/// send. Without it, a replaced process could send until the first batch of its successor arrives.
+///
+/// A node with several endpoints names the [OtherEndpoints] too, and repeats the notice, because the endpoint may lose
+/// its disk and forgets a sender that is silent.
 public final class EpochNotice implements Runnable {
     private static final Logger LOG = Logger.getLogger(EpochNotice.class.getName());
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
     private static final long PAUSE_MILLIS = 1_000;
+    private static final long REPEAT_MILLIS = 10_000;
 
     private final HandoffConfig config;
     private final NodeId sender;
     private final long epoch;
+    private final List<String> others;
 
     /// @param epoch of this start of the node
-    public EpochNotice(HandoffConfig config, NodeId sender, long epoch) {
+    /// @param endpoints all that are configured
+    public EpochNotice(HandoffConfig config, NodeId sender, long epoch, List<Destination> endpoints) {
         this.config = config;
         this.sender = sender;
         this.epoch = epoch;
+        others = endpoints.stream()
+                .map(Destination::endpoint)
+                .filter(endpoint -> !endpoint.isAt(config.endpoint()))
+                .map(endpoint -> endpoint.host() + ":" + endpoint.port())
+                .distinct()
+                .toList();
     }
 
-    /// Tries until the endpoint has answered, or does not know the action. An interrupt ends it.
+    /// Tells the endpoint, and repeats that as long as there is a reason. An interrupt ends it.
     @Override
     public void run() {
-        try (FlightConnection connection = new FlightConnection(config)) {
-            while (isTransient(tell(connection, new SenderEpoch(sender, epoch), ANSWER_TIMEOUT).status)) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        try {
+            while (tellUntilAnswered().isOk() && !others.isEmpty()) {
+                TimeUnit.MILLISECONDS.sleep(REPEAT_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Returns OK, or the status of an endpoint that does not know the action.
+    private Status tellUntilAnswered() throws InterruptedException {
+        try (FlightConnection connection = new FlightConnection(config)) {
+            while (true) {
+                Status status = tell(connection, new SenderEpoch(sender, epoch), others, ANSWER_TIMEOUT).status;
+                if (!isTransient(status)) {
+                    return status;
+                }
+                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            }
         }
     }
 
@@ -52,7 +79,7 @@ public final class EpochNotice implements Runnable {
     /// @return empty if the endpoint does not answer in time, or does not know the action
     public static OptionalLong ask(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
-            Answer answer = tell(connection, new SenderEpoch(sender, 0), limit);
+            Answer answer = tell(connection, new SenderEpoch(sender, 0), List.of(), limit);
             return answer.status.isOk() ? OptionalLong.of(answer.highest) : OptionalLong.empty();
         }
     }
@@ -60,13 +87,15 @@ public final class EpochNotice implements Runnable {
     /// @param highest the highest epoch that the endpoint knows of the node
     private record Answer(Status status, long highest) {}
 
-    private static Answer tell(FlightConnection connection, SenderEpoch notice, Duration limit)
+    private static Answer tell(FlightConnection connection, SenderEpoch notice, List<String> others, Duration limit)
             throws InterruptedException {
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         try {
             ClientCall<SenderEpoch, byte[]> call = connection.tell(CallOptions.DEFAULT
                     .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS));
-            call.start(new Listener(answer), connection.headers());
+            Metadata headers = connection.headers();
+            OtherEndpoints.put(headers, others);
+            call.start(new Listener(answer), headers);
             call.request(2);
             call.sendMessage(notice);
             call.halfClose();

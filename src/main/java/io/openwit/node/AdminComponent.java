@@ -24,7 +24,7 @@ final class AdminComponent {
     private final Wiring wiring;
     private final List<AdminApi.Letters> letters = new ArrayList<>();
     private Optional<AdminApi.Batches> batches = Optional.empty();
-    private Optional<AdminApi.Queries> queries = Optional.empty();
+    private Optional<StorageComponent> storage = Optional.empty();
     private volatile Optional<AdminApi.Schemas> schemas = Optional.empty();
     private volatile Optional<KafkaDoor> kafka = Optional.empty();
 
@@ -32,8 +32,8 @@ final class AdminComponent {
         this.wiring = wiring;
     }
 
-    void show(StorageComponent storage) {
-        queries = Optional.of(storage.queries());
+    void show(StorageComponent own) {
+        storage = Optional.of(own);
     }
 
     void show(IngestComponent ingest) {
@@ -61,7 +61,7 @@ final class AdminComponent {
                 () -> status(cluster.state().state()),
                 (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
                 batches,
-                queries,
+                storage.map(own -> own.queries(cluster.members())),
                 letters,
                 () -> kafka.flatMap(KafkaDoor::page),
                 () -> schemas,

@@ -205,7 +205,8 @@ final class HandoffComponent {
 
     void start() {
         for (Sender sender : senders) {
-            wiring.virtualThreads().execute(new EpochNotice(config(sender.to), node.node(), node.epoch()));
+            wiring.virtualThreads().execute(
+                    new EpochNotice(config(sender.to), node.node(), node.epoch(), target.endpoints()));
             wiring.loops().start(sender.to.follower(), sender.handoff);
         }
         letters.start();

@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.admin.api.SqlAnswers;
+import io.openwit.cluster.OtherStorage;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.disk.FileDisk;
@@ -8,6 +9,7 @@ import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
 import io.openwit.model.BatchId;
+import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.process.AccessWatch;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
 final class StorageComponent {
@@ -102,8 +105,10 @@ final class StorageComponent {
                 wiring.tls().door(ConfigKeys.STORAGE_TLS).isPresent());
     }
 
-    SqlAnswers queries() {
-        return new SqlAnswers(storage.sql());
+    /// @param members empty if this node belongs to no cluster
+    SqlAnswers queries(Optional<Supplier<ClusterView>> members) {
+        OtherStorage others = new OtherStorage(wiring.get(ConfigKeys.NODE_ID_KEY), members, storage::otherEndpoints);
+        return new SqlAnswers(storage.sql(), others::warning);
     }
 
     /// Closes the door, ends the threads, and closes the files.

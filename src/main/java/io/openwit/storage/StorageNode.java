@@ -12,6 +12,7 @@ import io.openwit.storage.maintenance.Scrub;
 import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.Lander;
+import io.openwit.storage.receive.SharedSenders;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
@@ -21,6 +22,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -38,6 +40,7 @@ public final class StorageNode implements AutoCloseable {
     private final ParquetKeeper keeper;
     private final Scrub scrub;
     private final Store store;
+    private final SharedSenders shared;
     private final FlightServers servers;
     private final Executor executor;
 
@@ -73,8 +76,9 @@ public final class StorageNode implements AutoCloseable {
             Lander lander = new Lander(store, random);
             opened.push(lander);
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
-            FlightServers servers = new FlightServers(config, tokens, check, lander, telemetry);
-            return new StorageNode(opened, store, copies, lander, sql, servers, executor);
+            SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
+            FlightServers servers = new FlightServers(config, tokens, check, lander, shared, telemetry);
+            return new StorageNode(opened, store, copies, lander, sql, shared, servers, executor);
         } catch (SQLException e) {
             IOException failure = new IOException("the SQL engine of storage failed: " + e.getMessage(), e);
             closeAll(opened, failure);
@@ -102,6 +106,7 @@ public final class StorageNode implements AutoCloseable {
             LandedCopies copies,
             Lander lander,
             SqlStore sql,
+            SharedSenders shared,
             FlightServers servers,
             Executor executor) {
         this.opened = opened;
@@ -114,6 +119,7 @@ public final class StorageNode implements AutoCloseable {
         });
         keeper = new ParquetKeeper(store);
         scrub = new Scrub(store);
+        this.shared = shared;
         this.servers = servers;
         this.executor = executor;
     }
@@ -170,6 +176,11 @@ public final class StorageNode implements AutoCloseable {
 
     public SqlQuery sql() {
         return sql;
+    }
+
+    /// HOST:PORT of the other endpoints that the senders of this storage have.
+    public List<String> otherEndpoints() {
+        return shared.otherEndpoints();
     }
 
     /// Rows that are stored but not yet in Parquet.

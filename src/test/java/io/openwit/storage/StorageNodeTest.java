@@ -173,8 +173,8 @@ public class StorageNodeTest {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
             HandoffConfig endpoint = HandoffConfig.to(FlightEndpoint.parse("grpc://127.0.0.1:" + storage.node.port()));
             assertThat(EpochNotice.ask(endpoint, n1, LIMIT)).hasValue(0);
-            new EpochNotice(endpoint, n1, 4).run();
-            new EpochNotice(endpoint, n1, 2).run();
+            new EpochNotice(endpoint, n1, 4, List.of()).run();
+            new EpochNotice(endpoint, n1, 2, List.of()).run();
             assertThat(EpochNotice.ask(endpoint, n1, LIMIT)).hasValue(4);
         }
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir));

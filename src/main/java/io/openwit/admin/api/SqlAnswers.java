@@ -17,27 +17,33 @@ import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.Visible;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs SQL for the admin port, and writes the answer in the format that the caller wants. Thread-safe.
-public record SqlAnswers(SqlQuery store) implements AdminApi.Queries {
+///
+/// @param otherStorage a warning for every answer, if other storage nodes have rows too
+public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminApi.Queries {
     @Override
     public void query(String sql, Viewer viewer, Format format, Appendable out, Consumer<String> warnings)
             throws QueryRefusedException, IOException {
         Visible visible = viewer.tenant().map(Visible::only).orElse(Visible.ALL);
+        List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
         try {
             switch (format) {
                 case JSON -> {
                     QueryJson rows = new QueryJson(out);
-                    store.query(sql, visible, new Warned(rows, warnings));
+                    store.query(sql, visible, new Warned(rows, found, warnings));
                     rows.finish();
                 }
-                case CSV -> store.query(sql, visible, new Warned(new QueryCsv(out), warnings));
+                case CSV -> store.query(sql, visible, new Warned(new QueryCsv(out), found, warnings));
                 case TABLE -> {
                     QueryTable rows = new QueryTable(out);
-                    store.query(sql, visible, new Warned(rows, warnings));
+                    store.query(sql, visible, new Warned(rows, found, warnings));
                     rows.finish();
                 }
             }
@@ -46,15 +52,20 @@ public record SqlAnswers(SqlQuery store) implements AdminApi.Queries {
         }
     }
 
-    /// Passes a result to its format, and a warning to the caller.
-    private record Warned(RowSink rows, Consumer<String> warnings) implements RowSink {
+    /// Passes a result to its format, and all warnings as one text to the caller.
+    ///
+    /// @param found the warnings so far; the engine adds its own before the columns
+    private record Warned(RowSink rows, List<String> found, Consumer<String> warnings) implements RowSink {
         @Override
         public void warning(String text) {
-            warnings.accept(text);
+            found.add(text);
         }
 
         @Override
         public void columns(List<Column> columns) throws IOException {
+            if (!found.isEmpty()) {
+                warnings.accept(String.join("; and ", found));
+            }
             rows.columns(columns);
         }
 

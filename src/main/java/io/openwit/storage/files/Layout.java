@@ -30,6 +30,7 @@ import java.util.logging.Logger;
 /// known/                      one bit for each converted batch; see [BatchFilter]
 /// quarantine/                 damaged files, batches that could not be converted, and notes on missing rows
 /// senders, started            highest epoch of each sender of batches, and of each node that has told its start
+/// others                      the other endpoints of the senders
 /// retention                   first day that has not been dropped
 /// scrub                       how far the scrub has come
 /// attempts                    work at which a process has died

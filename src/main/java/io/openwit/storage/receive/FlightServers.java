@@ -51,10 +51,11 @@ public final class FlightServers {
             Optional<Predicate<String>> tokens,
             BatchCheck check,
             Lander lander,
+            SharedSenders shared,
             Telemetry telemetry) {
         this.config = config;
-        service = new FlightService(config, tokens, AHEAD, check, lander, telemetry);
-        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, lander, telemetry);
+        service = new FlightService(config, tokens, AHEAD, check, lander, shared, telemetry);
+        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, lander, shared, telemetry);
     }
 
     /// Starts the server for other processes.

@@ -41,6 +41,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     private final int ahead;
     private final BatchCheck check;
     private final Lander lander;
+    private final SharedSenders shared;
     private final Telemetry telemetry;
 
     /// The open streams, each with its sender.
@@ -56,12 +57,14 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
             int ahead,
             BatchCheck check,
             Lander lander,
+            SharedSenders shared,
             Telemetry telemetry) {
         this.config = config;
         this.tokens = tokens;
         this.ahead = ahead;
         this.check = check;
         this.lander = lander;
+        this.shared = shared;
         this.telemetry = telemetry;
     }
 
@@ -70,7 +73,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
                 .addMethod(FlightPut.METHOD, this)
                 .addMethod(
                         SenderEpoch.METHOD,
-                        new EpochService((call, headers) -> sender(call, headers).isPresent(), lander))
+                        new EpochService((call, headers) -> sender(call, headers).isPresent(), lander, shared))
                 .build();
     }
 

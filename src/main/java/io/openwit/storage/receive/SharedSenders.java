@@ -1,0 +1,112 @@
+package io.openwit.storage.receive;
+
+import io.openwit.model.Clocks;
+import io.openwit.model.NodeId;
+import io.openwit.storage.files.CheckedText;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.StorageQuarantine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.logging.Logger;
+
+/// The senders that this storage shares with other endpoints, and the addresses of those endpoints.
+///
+/// The file `others` is a [CheckedText] with one line per sender: its name, when it was heard in nanoseconds since
+/// 1970, and the addresses. With it, a storage that starts before its senders knows the other endpoints. Thread-safe.
+public final class SharedSenders {
+    /// A sender repeats its notice while it runs. One that is silent for this long counts as removed.
+    static final Duration FORGET_AFTER = Duration.ofHours(1);
+
+    /// A repeated notice is written to the file at most this often.
+    private static final Duration RENEW_AFTER = Duration.ofMinutes(5);
+
+    private static final int MAX_SENDERS = 256;
+    private static final String KIND = "others";
+    private static final Logger LOG = Logger.getLogger(SharedSenders.class.getName());
+
+    private final Layout layout;
+    private final Path file;
+    private final Clocks clocks;
+
+    /// Replaced as a whole, so that a query does not wait for the disk.
+    private volatile Map<NodeId, Notice> notices;
+
+    private record Notice(long heardNanos, List<String> others) {
+        /// The age counts in both directions, because the clock may have been set back.
+        boolean isWithin(Duration age, long nowNanos) {
+            return Math.abs(nowNanos - heardNanos) < age.toNanos();
+        }
+    }
+
+    /// Reads the file, if there is one.
+    ///
+    /// @throws IOException the file cannot be read, or has another format
+    public SharedSenders(Layout layout, StorageQuarantine quarantine, Clocks clocks) throws IOException {
+        this.layout = layout;
+        this.clocks = clocks;
+        file = layout.root().resolve(KIND);
+        notices = quarantine
+                .readOrKeep(file, KIND, SharedSenders::parse, "queries name other endpoints only after a sender has")
+                .orElseGet(Map::of);
+    }
+
+    private static Map<NodeId, Notice> parse(List<String> lines) {
+        Map<NodeId, Notice> notices = new TreeMap<>();
+        for (String line : lines) {
+            List<String> words = List.of(line.split(" "));
+            notices.put(
+                    new NodeId(words.getFirst()),
+                    new Notice(Long.parseLong(words.get(1)), words.subList(2, words.size())));
+        }
+        return notices;
+    }
+
+    /// Replaces what the sender has said before.
+    ///
+    /// @param others the sender's other endpoints; empty if it sends only to this storage
+    synchronized void hear(NodeId sender, List<String> others) {
+        long now = clocks.wallNanos();
+        Notice last = notices.get(sender);
+        if (last == null ? others.isEmpty() : last.others.equals(others) && last.isWithin(RENEW_AFTER, now)) {
+            return;
+        }
+        Map<NodeId, Notice> next = new TreeMap<>(notices);
+        next.remove(sender);
+        next.values().removeIf(notice -> !notice.isWithin(FORGET_AFTER, now));
+        if (!others.isEmpty() && next.size() < MAX_SENDERS) {
+            next.put(sender, new Notice(now, others));
+        }
+        if (!next.equals(notices)) {
+            notices = next;
+            write(next);
+        }
+    }
+
+    /// Best effort, because the sender repeats its notice.
+    private void write(Map<NodeId, Notice> all) {
+        List<String> lines = all.entrySet().stream()
+                .map(each -> each.getKey() + " " + each.getValue().heardNanos + " "
+                        + String.join(" ", each.getValue().others))
+                .toList();
+        try {
+            layout.disk().replace(file, CheckedText.encode(KIND, lines));
+        } catch (IOException e) {
+            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file + " reason=" + e);
+        }
+    }
+
+    /// HOST:PORT of the other endpoints of all senders, sorted.
+    public List<String> otherEndpoints() {
+        long now = clocks.wallNanos();
+        return notices.values().stream()
+                .filter(notice -> notice.isWithin(FORGET_AFTER, now))
+                .flatMap(notice -> notice.others.stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+}

@@ -1,0 +1,52 @@
+package io.openwit.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.openwit.handoff.FakeStorage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A storage node without gossip learns from its sender that it is one of several, and its answers say so.
+class OneOfSeveralStorageNodesTest {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void aQueryNamesTheOtherEndpointUntilTheSenderHasDroppedIt() throws Exception {
+        Map<String, String> settings = Shape.common(directory.resolve("n1"), "n1");
+        try (NodeInJvm s1 = NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("s1"), "s1"));
+                FakeStorage s2 = new FakeStorage(0)) {
+            assertThat(warning(s1)).isEmpty();
+            String other = "127.0.0.1:" + s2.port();
+
+            settings.put("handoff.flight.endpoints", "[" + s1.door("flight") + ", " + other + "]");
+            try (NodeInJvm _ = NodeInJvm.start(directory, "ingest", settings)) {
+                await().atMost(LIMIT).until(() -> warning(s1).isPresent());
+            }
+            Ended query = Ended.openwit(
+                    directory, "query", "select max(n) as most from (values ('9'), ('10')) t(n)", "--format", "csv",
+                    "--url", s1.url("admin", "").toString());
+            assertThat(query.code()).isZero();
+            assertThat(query.out().lines()).containsExactly("most", "9");
+            assertThat(query.errorLines()).singleElement().asString()
+                    .contains("only the rows of the storage node s1", other, "ordered as texts")
+                    .doesNotContain(s1.door("flight"));
+
+            settings.put("handoff.flight.endpoints", "[" + s1.door("flight") + "]");
+            try (NodeInJvm _ = NodeInJvm.start(directory, "ingest", settings)) {
+                await().atMost(LIMIT).until(() -> warning(s1).isEmpty());
+            }
+        }
+    }
+
+    private static Optional<String> warning(RunningNode node) throws Exception {
+        return Sql.of(node).send("select count(*) from logs").headers().firstValue("X-OpenWit-Warning");
+    }
+}

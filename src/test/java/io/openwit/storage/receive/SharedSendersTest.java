@@ -1,0 +1,71 @@
+package io.openwit.storage.receive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.disk.FileDisk;
+import io.openwit.handoff.TestClocks;
+import io.openwit.model.NodeId;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SharedSendersTest {
+    private static final NodeId N1 = new NodeId("n1");
+    private static final NodeId N2 = new NodeId("n2");
+
+    private final TestClocks clocks = new TestClocks(1_700_000_000_000_000_000L);
+    private Store store;
+
+    @BeforeEach
+    void open(@TempDir Path directory) throws IOException {
+        Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+        store = Store.open(new FileDisk(), StorageConfig.of(directory, "127.0.0.1", 0), clocks, telemetry);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    @Test
+    void anEndpointIsNamedUntilItsLastSenderHasDroppedIt() throws IOException {
+        SharedSenders senders = start();
+        senders.hear(N1, List.of("s2:1", "s3:1"));
+        senders.hear(N2, List.of("s2:1"));
+        assertThat(start().otherEndpoints()).containsExactly("s2:1", "s3:1");
+
+        senders.hear(N1, List.of());
+        assertThat(senders.otherEndpoints()).containsExactly("s2:1");
+
+        senders.hear(N2, List.of());
+        assertThat(start().otherEndpoints()).isEmpty();
+    }
+
+    @Test
+    void aSilentSenderIsForgottenAlsoAcrossStarts() throws IOException {
+        SharedSenders senders = start();
+        senders.hear(N1, List.of("s2:1"));
+        senders.hear(N2, List.of("s3:1"));
+        Duration half = SharedSenders.FORGET_AFTER.dividedBy(2);
+
+        clocks.advanceMillis(half.toMillis());
+        senders.hear(N2, List.of("s3:1"));
+        clocks.advanceMillis(half.toMillis());
+
+        assertThat(senders.otherEndpoints()).containsExactly("s3:1");
+        assertThat(start().otherEndpoints()).containsExactly("s3:1");
+    }
+
+    private SharedSenders start() throws IOException {
+        return new SharedSenders(store.layout, store.quarantine, clocks);
+    }
+}
