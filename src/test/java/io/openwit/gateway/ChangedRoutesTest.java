@@ -123,7 +123,7 @@ class ChangedRoutesTest {
         at.rules = SCHEMA;
         long recognised = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            long seed = (form.ordinal() * 10L + name.ordinal()) * 1000 + round;
+            long seed = (form.name() + name.name()).hashCode() * 1000L + round;
             try {
                 recognised += repeatAfterAChange(new Random(seed), form, name, 2 * round);
             } catch (AssertionError e) {
