@@ -119,7 +119,7 @@ gateway:
   # role gateway: HOST:PORT of every ingest node, the same list in every gateway; a gateway in a cluster
   # (networking.gossip) needs none, and then uses all ingest nodes of the cluster
   ingest_nodes: []
-  # role gateway: file with the token that the ingest nodes ask for
+  # file with the token that a gateway or a standalone member shows to the other ingest nodes
   token_file: ""
   tls:
     # whether the gateway reaches the ingest nodes with TLS; by default as tls.enabled
@@ -133,11 +133,11 @@ gateway:
     ca_path: ""
 
 ingest_node:
-  # address to listen on for batches from gateways
+  # address to listen on for batches from gateways and standalone members
   bind: 127.0.0.1
   # port for batches from gateways; 0 picks a free port
   port: 50051
-  # tokens file with the tokens of the gateways; read again when it changes
+  # tokens file with the tokens of the gateways and standalone members; read again when it changes
   tokens_file: ""
   tls:
     # whether the port for gateways uses TLS; by default as tls.enabled

@@ -86,8 +86,12 @@ public final class OwnMember {
         return version == null ? "unreleased" : version;
     }
 
-    /// A door on loopback stays there. The others are reached at the advertised host.
+    /// A door on loopback stays there. The others are reached at the advertised host. Without one, a door on all
+    /// addresses is reached where gossip is.
     private String reachable(HostPort door) {
+        if (config.get(ConfigKeys.ADVERTISE).isEmpty() && GossipRules.isAnyAddress(door.host())) {
+            return GossipRules.listen(config).map(at -> new HostPort(at.host(), door.port())).orElse(door).toString();
+        }
         boolean isElsewhere = config.get(ConfigKeys.ADVERTISE).isPresent() && !HostPort.isLoopback(door.host());
         return (isElsewhere
                 ? new HostPort(GossipRules.advertised(config, door).host(), door.port())

@@ -186,7 +186,7 @@ public final class ConfigKeys {
                     + " (networking.gossip) needs none, and then uses all ingest nodes of the cluster");
     public static final ConfigKey<Optional<Path>> GATEWAY_TOKEN_FILE = key(
             "gateway.token_file", optional(PATH), Optional.empty(),
-            "role gateway: file with the token that the ingest nodes ask for");
+            "file with the token that a gateway or a standalone member shows to the other ingest nodes");
     public static final TlsKeys GATEWAY_TLS = new TlsKeys(
             usesTls("gateway.tls.enabled", "whether the gateway reaches the ingest nodes with TLS"),
             clientCertificate("gateway.tls.cert_path", "the gateway"),
@@ -195,13 +195,13 @@ public final class ConfigKeys {
 
     public static final ConfigKey<String> INGEST_BIND = key(
             "ingest_node.bind", TEXT, "127.0.0.1",
-            "address to listen on for batches from gateways");
+            "address to listen on for batches from gateways and standalone members");
     public static final ConfigKey<Integer> INGEST_PORT =
             key("ingest_node.port", PORT, 50_051,
                     "port for batches from gateways; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
-            "tokens file with the tokens of the gateways; read again when it changes");
+            "tokens file with the tokens of the gateways and standalone members; read again when it changes");
     public static final TlsKeys INGEST_TLS = tls(
             "ingest_node.tls", "the port for gateways", AS_TOKEN);
 

@@ -10,10 +10,12 @@ import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.control.ControlStore;
 import io.openwit.model.ClusterView;
+import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// This process in its cluster: gossip, the drain, and the control plane if this node can lead it. A node that belongs
@@ -34,6 +36,7 @@ final class ClusterComponent {
     private Optional<ControlStore> store = Optional.empty();
 
     private volatile Runnable wakeControl = () -> {};
+    private volatile Predicate<NodeId> outOfReach = _ -> false;
 
     /// Joins the cluster without an epoch, so that this process replaces no other one yet.
     ClusterComponent(Wiring wiring) throws CommandException, IOException {
@@ -113,9 +116,16 @@ final class ClusterComponent {
         return control;
     }
 
+    /// Lets the page show no share for the ingest nodes that the gateway of this process cannot use.
+    void showOutOfReach(Predicate<NodeId> nodes) {
+        outOfReach = nodes;
+    }
+
     /// The page for the admin port. Call this after [#follow].
     AdminApi.Cluster page() {
-        return new ClusterPage(wiring.get(ConfigKeys.NODE_ID_KEY), view, drain, store, () -> wakeControl.run());
+        return new ClusterPage(
+                wiring.get(ConfigKeys.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
+                () -> wakeControl.run());
     }
 
     /// Tells the clients and the other members that this process is about to stop.

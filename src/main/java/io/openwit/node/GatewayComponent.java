@@ -7,14 +7,10 @@ import io.openwit.config.rules.ReloadedRules;
 import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Rejects;
-import io.openwit.gateway.Routes;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.rules.RuleBook;
 import io.openwit.gateway.rules.TenantRules;
-import io.openwit.ingest.IngestNode;
-import io.openwit.model.ClusterView;
-import io.openwit.model.FingerprintKey;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.process.AccessWatch;
@@ -33,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,46 +38,22 @@ final class GatewayComponent {
 
     private final Wiring wiring;
     private final Gateway gateway;
-    private final Runnable closeNodes;
+    private final IngestNodes nodes;
     private final @Nullable OtlpGrpcServer grpc;
     private final @Nullable OtlpHttpServer http;
 
-    /// Makes a gateway that shares its process with an ingest node.
-    static GatewayComponent direct(
-            Wiring wiring,
-            Optional<Tokens> tokens,
-            Supplier<Map<TenantId, Quota>> quotas,
-            Rejects rejects,
-            IngestNode node)
-            throws CommandException {
-        Routes routes = Routes.lone(node.node().value(), node);
-        return new GatewayComponent(
-                wiring,
-                tokens,
-                quotas,
-                () -> routes,
-                node.fingerprintKey(),
-                node.wal().clock()::suspect,
-                rejects,
-                () -> {});
-    }
-
-    /// Makes a gateway in a process of its own. Waits for the hello of an ingest node, because every row needs the
-    /// fingerprint key in it.
+    /// Starts the workers of a gateway. Opens no door yet.
     ///
-    /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
-    static GatewayComponent remote(
+    /// @param nodes owned by the gateway, and closed if this throws
+    static GatewayComponent start(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
             Rejects rejects,
-            Optional<Supplier<ClusterView>> cluster)
-            throws CommandException, InterruptedException {
-        IngestNodes nodes = IngestNodes.open(wiring, cluster);
+            IngestNodes nodes)
+            throws CommandException {
         try {
-            // This process has no WAL, so it has no last arrival time that could cast doubt on its clock.
-            return new GatewayComponent(
-                    wiring, tokens, quotas, nodes.routes(), nodes.key(), () -> false, rejects, nodes::close);
+            return new GatewayComponent(wiring, tokens, quotas, rejects, nodes);
         } catch (CommandException | RuntimeException e) {
             nodes.close();
             throw e;
@@ -93,22 +64,19 @@ final class GatewayComponent {
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
-            Supplier<Routes> routes,
-            FingerprintKey key,
-            BooleanSupplier clockSuspect,
             Rejects rejects,
-            Runnable closeNodes)
+            IngestNodes nodes)
             throws CommandException {
         this.wiring = wiring;
-        this.closeNodes = closeNodes;
+        this.nodes = nodes;
         gateway = new Gateway(
                 GatewayLimits.of(wiring.config()),
                 tokens.orElse(null),
                 quotas,
-                routes,
-                key,
+                nodes.routes(),
+                nodes.key(),
                 wiring.clocks(),
-                clockSuspect,
+                nodes.clockSuspect(),
                 rules(),
                 rejects,
                 wiring.telemetry(),
@@ -229,7 +197,7 @@ final class GatewayComponent {
         for (int i = 0; i < gateway.workers().size(); i++) {
             wiring.loops().stop("gateway-" + (i + 1), drain);
         }
-        closeNodes.run();
+        nodes.close();
     }
 
     /// Closes a door within a time limit.

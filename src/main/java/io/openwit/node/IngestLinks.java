@@ -40,8 +40,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
 
     private int opened;
 
-    /// @throws CommandException the token for the ingest nodes cannot be read
-    IngestLinks(Wiring wiring) throws CommandException {
+    IngestLinks(Wiring wiring) {
         this.wiring = wiring;
         token = token(wiring);
         loops = new Loops(wiring.telemetry().alarms(), LOOP_PAUSE);
@@ -49,12 +48,12 @@ final class IngestLinks implements ClusterRoutes.Connector {
 
     /// Reads the token for ingest nodes. Its file is read again for each new stream, because an operator may have
     /// renewed it.
-    private static Supplier<String> token(Wiring wiring) throws CommandException {
+    private static Supplier<String> token(Wiring wiring) {
         Optional<Path> file = wiring.get(ConfigKeys.GATEWAY_TOKEN_FILE);
         if (file.isEmpty()) {
             return () -> "";
         }
-        Supplier<String> token = () -> {
+        return () -> {
             try {
                 return Files.readString(file.get()).strip();
             } catch (IOException e) {
@@ -62,12 +61,15 @@ final class IngestLinks implements ClusterRoutes.Connector {
                         ConfigKeys.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
             }
         };
+    }
+
+    /// @throws CommandException the token for the ingest nodes cannot be read
+    void checkToken() throws CommandException {
         try {
             var _ = token.get();
         } catch (UncheckedIOException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
-        return token;
     }
 
     /// @param node the node that is expected at this address; empty if any node will do

@@ -2,12 +2,19 @@ package io.openwit.node;
 
 import io.openwit.bulk.BulkClient;
 import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.DirectConnection;
+import io.openwit.cluster.StandaloneRoutes;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.config.rules.StandaloneRules;
+import io.openwit.control.Routing;
 import io.openwit.gateway.Routes;
+import io.openwit.ingest.IngestNode;
 import io.openwit.model.ClusterView;
 import io.openwit.model.FingerprintKey;
+import io.openwit.model.NodeId;
 import io.openwit.model.RoutingTable;
+import io.openwit.model.Stepper;
 import io.openwit.process.CommandException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,25 +22,69 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// The ingest nodes of a gateway: those that `gateway.ingest_nodes` lists, or all of the cluster if it lists none.
+/// The ingest nodes of a gateway: those that `gateway.ingest_nodes` lists, all of the cluster, or the one in its own
+/// process.
 ///
 /// @param key computes the fingerprints of all rows
+/// @param clockSuspect whether the WAL of this process casts doubt on the wall clock
+/// @param outOfReach the ingest nodes of the cluster that get no rows from here because of how they are set up
 /// @param closing ends the connections
-record IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing) {
+record IngestNodes(
+        Supplier<Routes> routes,
+        FingerprintKey key,
+        BooleanSupplier clockSuspect,
+        Predicate<NodeId> outOfReach,
+        Runnable closing) {
     private static final Logger LOG = Logger.getLogger(IngestNodes.class.getName());
     private static final String LOOP = "routing";
 
     /// How long one round of asking the listed nodes takes.
     private static final Duration HELLO_LOOK = Duration.ofMillis(500);
 
+    /// How long the start of a standalone member waits at most for its first connections. Rows that arrive before a
+    /// connection is open stay here, and not on the node that gets their retries.
+    private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
+
     private static final long LOOK_MILLIS = 20;
+
+    /// For a process without a WAL.
+    private IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing) {
+        this(routes, key, () -> false, _ -> false, closing);
+    }
 
     void close() {
         closing.run();
+    }
+
+    /// The ingest nodes of a standalone node. Call this when the door for gateways is open.
+    ///
+    /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
+    static IngestNodes ofStandalone(Wiring wiring, IngestNode own, Optional<Supplier<ClusterView>> cluster)
+            throws InterruptedException {
+        BooleanSupplier clockSuspect = own.wal().clock()::suspect;
+        if (cluster.isEmpty() || !StandaloneRules.routesByResource(wiring.config())) {
+            String name = own.node().value();
+            Routes routes = cluster.isEmpty()
+                    ? Routes.lone(name, own)
+                    : Routes.fixed(new RoutingTable(List.of(name)), List.of(own));
+            return new IngestNodes(
+                    () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
+        }
+        IngestLinks links = new IngestLinks(wiring);
+        HostPort door = HostPort.parse(Objects.requireNonNull(wiring.doors().addresses().get(Routing.DOOR)));
+        StandaloneRoutes routes = new StandaloneRoutes(
+                new StandaloneRoutes.Own(own.node(), door, new DirectConnection(own), own.fencing()::hasEnded),
+                links, cluster.get(), wiring.clocks(), wiring.telemetry());
+        Runnable close = start(wiring, routes, links);
+        awaitRoutes(waited -> routes.hasTriedAll() || waited >= FIRST_CONNECTIONS.toMillis(), close);
+        return new IngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach, close);
     }
 
     /// Connects, and waits until an ingest node has told the key.
@@ -46,6 +97,7 @@ record IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing
             throw CommandException.usage("gateway.ingest_nodes is required, because this node belongs to no cluster");
         }
         IngestLinks links = new IngestLinks(wiring);
+        links.checkToken();
         return listed.isEmpty() ? ofCluster(wiring, links, cluster.get()) : listed(listed, links);
     }
 
@@ -80,24 +132,40 @@ record IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing
     private static IngestNodes ofCluster(Wiring wiring, IngestLinks links, Supplier<ClusterView> cluster)
             throws InterruptedException {
         ClusterRoutes routes = new ClusterRoutes(links, cluster, wiring.clocks(), wiring.telemetry());
-        Runnable close = () -> {
+        Runnable close = start(wiring, routes, links);
+        awaitRoutes(waited -> {
+            boolean isKnown = routes.current() != null && routes.key() != null;
+            if (!isKnown && waited == HELLO_LOOK.toMillis()) {
+                LOG.warning("the gateway waits for an ingest node of the cluster");
+            }
+            return isKnown;
+        }, close);
+        return new IngestNodes(
+                () -> Objects.requireNonNull(routes.current()), Objects.requireNonNull(routes.key()), close);
+    }
+
+    /// Starts the thread that follows the cluster.
+    ///
+    /// @return ends the thread and the connections
+    private static Runnable start(Wiring wiring, Stepper routes, IngestLinks links) {
+        wiring.loops().start(LOOP, routes);
+        return () -> {
             // If the loop does not end, it may still open connections. They end with the process.
             wiring.loops().stop(LOOP, wiring.stopTimeout());
             links.closeAll();
         };
-        wiring.loops().start(LOOP, routes);
+    }
+
+    /// @param isEnough gets the milliseconds that have been waited
+    /// @param close runs if the wait is interrupted
+    private static void awaitRoutes(LongPredicate isEnough, Runnable close) throws InterruptedException {
         try {
-            for (long waited = 0; routes.current() == null || routes.key() == null; waited += LOOK_MILLIS) {
-                if (waited == HELLO_LOOK.toMillis()) {
-                    LOG.warning("the gateway waits for an ingest node of the cluster");
-                }
+            for (long waited = 0; !isEnough.test(waited); waited += LOOK_MILLIS) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
         } catch (InterruptedException e) {
             close.run();
             throw e;
         }
-        return new IngestNodes(
-                () -> Objects.requireNonNull(routes.current()), Objects.requireNonNull(routes.key()), close);
     }
 }

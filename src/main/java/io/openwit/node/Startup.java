@@ -86,10 +86,11 @@ final class Startup {
         RefusedInput refused = openRefusedInput();
         openAdmin(cluster);
         stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
-        GatewayComponent gateway = GatewayComponent.direct(wiring, clients, quotas, refused, ingest.node());
-        register(gateway, cluster, refused);
-        storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
+        // This door closes after the gateway, so the other members have time to learn of the stop.
         openBulkDoor(ingest);
+        GatewayComponent gateway =
+                startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, refused);
+        storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
         replacePredecessor(cluster, ingest);
         if (cluster.canLead()) {
@@ -106,8 +107,7 @@ final class Startup {
         RefusedInput refused = openRefusedInput();
         openAdmin(cluster);
         stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
-        GatewayComponent gateway = GatewayComponent.remote(wiring, clients, quotas, refused, cluster.members());
-        register(gateway, cluster, refused);
+        GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, refused);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
         openClientDoors(cluster, gateway, refused);
         replacePredecessor(cluster);
@@ -231,13 +231,17 @@ final class Startup {
         });
     }
 
-    private void register(GatewayComponent gateway, ClusterComponent cluster, RefusedInput refused) {
+    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RefusedInput refused)
+            throws CommandException {
+        GatewayComponent gateway = GatewayComponent.start(wiring, clients, quotas, refused, nodes);
         stops.add("gateway", gateway::stop);
         refused.redriveThrough(gateway.gateway());
         admin.show(gateway);
         cluster.state().countWaiting(gateway.gateway()::waiting);
         cluster.state().countUse(gateway.gateway()::usedShare);
         cluster.state().onReadiness(gateway::ready);
+        cluster.showOutOfReach(nodes.outOfReach());
+        return gateway;
     }
 
     private void openBulkDoor(IngestComponent ingest) throws CommandException {

@@ -218,6 +218,13 @@ public enum Alarm {
             "no-free-ingest-node",
             "Every ingest node is full, draining, failing or lost, as the alarm says. Clients may be told to retry.",
             "Repair an ingest node, or start another."),
+    NO_ROUTE_TO_MEMBER(
+            "no-route-to-member:",
+            "NODE",
+            "This standalone member sends no rows to the ingest node in the name: its port is out of reach or refuses"
+                    + " this member, or it has another fingerprint key. No row is lost, but a retry that reaches both"
+                    + " is stored twice.",
+            "Set the keys that the alarm names, and restart the node whose configuration has changed."),
     NODE_BUSY(
             "node-busy",
             "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",

@@ -8,14 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.config.HostPort;
-import io.openwit.model.Batch;
-import io.openwit.model.BatchConsumer;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
-import io.openwit.model.Outcome;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
@@ -145,44 +142,5 @@ class ClusterRoutesTest {
         FakeConnection connection = new FakeConnection();
         assertThat(connections.put(address.toString(), connection)).as("second connection to " + expected).isNull();
         return connection;
-    }
-
-    private static final class FakeConnection implements ClusterRoutes.Connection, BatchConsumer {
-        Optional<FingerprintKey> key = Optional.empty();
-        boolean isFailing;
-        boolean isClosed;
-        int abandoned;
-        int batches;
-
-        @Override
-        public BatchConsumer consumer() {
-            return this;
-        }
-
-        @Override
-        public Outcome consume(Batch batch) {
-            batches++;
-            return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
-        }
-
-        @Override
-        public boolean isFailing() {
-            return isFailing;
-        }
-
-        @Override
-        public Optional<FingerprintKey> fingerprintKey() {
-            return key;
-        }
-
-        @Override
-        public void abandon(String why) {
-            abandoned++;
-        }
-
-        @Override
-        public void close() {
-            isClosed = true;
-        }
     }
 }

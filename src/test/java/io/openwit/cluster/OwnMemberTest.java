@@ -41,6 +41,16 @@ class OwnMemberTest {
     }
 
     @Test
+    void doorOnAllAddressesIsAnnouncedWhereGossipListens() throws Exception {
+        List<String> sets = List.of("networking.gossip.listen_addr=127.0.0.2:7946");
+        Config config = ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+
+        OwnMember own = new OwnMember(config, state, () -> Map.of("bulk", "0.0.0.0:50051"), new ManualClocks());
+
+        assertThat(own.now().doors()).containsEntry("bulk", "127.0.0.2:50051");
+    }
+
+    @Test
     void nodeAnnouncesItsLongestQueueWithOneDigit() {
         state.countWaiting(() -> 17);
         state.countWaiting(() -> 4_321);

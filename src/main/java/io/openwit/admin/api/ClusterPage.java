@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,10 +31,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param node this node
 /// @param view with this node in it
+/// @param outOfReach the ingest nodes to which this standalone member sends no rows, whatever their state
 /// @param store what the nodes with the same Postgres share; empty if this node has none
 /// @param wake makes the control plane of this process look for a changed drain at once
 public record ClusterPage(
-        NodeId node, Supplier<ClusterView> view, Drain drain, Optional<ControlStore> store, Runnable wake)
+        NodeId node,
+        Supplier<ClusterView> view,
+        Predicate<NodeId> outOfReach,
+        Drain drain,
+        Optional<ControlStore> store,
+        Runnable wake)
         implements
             AdminApi.Cluster {
     @Override
@@ -45,9 +52,9 @@ public record ClusterPage(
                 .map(member -> member.node().value())
                 .findFirst();
         // Gateways may know more: they also avoid nodes that fail their requests.
-        List<String> working = Routing.table(Routing.fitness(seen, plan, Set.of()))
-                .map(RoutingTable::nodes)
-                .orElse(List.of());
+        Map<NodeId, Routing.Fitness> usable = Routing.fitness(seen, plan, Set.of());
+        usable.keySet().removeIf(outOfReach);
+        List<String> working = Routing.table(usable).map(RoutingTable::nodes).orElse(List.of());
         List<Map<String, @Nullable Object>> members = new ArrayList<>();
         for (Sighting sighting : seen.members()) {
             boolean takesRows = working.contains(sighting.member().node().value());

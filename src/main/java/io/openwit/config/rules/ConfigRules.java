@@ -178,6 +178,7 @@ public final class ConfigRules {
         }
         warnings.addAll(TlsRules.warnings(config, now));
         warnings.addAll(GossipRules.warnings(config));
+        StandaloneRules.warning(config).ifPresent(warnings::add);
         warnings.addAll(RuleSections.warnings(config));
         if (config.get(DEPLOYMENT_ROLE) == Role.GATEWAY
                 && !config.get(INGEST_NODES).isEmpty()

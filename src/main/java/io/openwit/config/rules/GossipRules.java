@@ -45,6 +45,11 @@ public final class GossipRules {
         return listen.isEmpty() && !config.get(GOSSIP_SEEDS).isEmpty() ? Optional.of(DEFAULT) : listen;
     }
 
+    /// Whether a server on this host listens on all addresses of its machine.
+    public static boolean isAnyAddress(String host) {
+        return ANY_ADDRESS.contains(host);
+    }
+
     /// Where the other members reach this one. Port 0 stands for the port that gossip listens on.
     ///
     /// @throws IllegalArgumentException the address is neither HOST nor HOST:PORT
@@ -85,7 +90,7 @@ public final class GossipRules {
             mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", which other machines can reach without a"
                     + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true"));
         }
-        if (ANY_ADDRESS.contains(host) && config.get(ADVERTISE).isEmpty()) {
+        if (isAnyAddress(host) && config.get(ADVERTISE).isEmpty()) {
             mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", at which no other member reaches this one: set"
                     + " networking.advertise_address to this machine's name or address"));
         }

@@ -52,8 +52,20 @@ public final class TlsRules {
     /// Whether the gateway of this process reaches ingest nodes of other processes with TLS.
     public static boolean isToIngestNodes(Config config) {
         Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
-        boolean callsOthers = role == Role.GATEWAY || role == Role.STANDALONE && GossipRules.listen(config).isPresent();
+        // A standalone member starts in spite of such mistakes, and then calls no other node.
+        boolean callsOthers = role == Role.GATEWAY || (role == Role.STANDALONE
+                && GossipRules.listen(config).isPresent()
+                && mistakesToIngestNodes(config).isEmpty());
         return callsOthers && isEnabled(config, ConfigKeys.GATEWAY_TLS);
+    }
+
+    /// The mistakes in the TLS with which this process would reach ingest nodes.
+    static List<String> mistakesToIngestNodes(Config config) {
+        List<String> mistakes = new ArrayList<>();
+        if (isEnabled(config, ConfigKeys.GATEWAY_TLS)) {
+            client(config, ConfigKeys.GATEWAY_TLS, mistakes);
+        }
+        return mistakes;
     }
 
     /// Whether a storage endpoint outside of this process uses TLS.
@@ -121,15 +133,19 @@ public final class TlsRules {
             files(config, door, mistakes);
         }
         for (TlsKeys client : clients(config)) {
-            TlsKeys keys = inForce(config, client);
-            if (config.get(keys.certificate()).isPresent()) {
-                require(config, keys.certificate(), keys.key(), mistakes);
-            } else if (config.get(keys.key()).isPresent()) {
-                require(config, keys.key(), keys.certificate(), mistakes);
-            }
-            files(config, client, mistakes);
+            client(config, client, mistakes);
         }
         return mistakes.stream().distinct().toList();
+    }
+
+    private static void client(Config config, TlsKeys client, List<String> mistakes) {
+        TlsKeys keys = inForce(config, client);
+        if (config.get(keys.certificate()).isPresent()) {
+            require(config, keys.certificate(), keys.key(), mistakes);
+        } else if (config.get(keys.key()).isPresent()) {
+            require(config, keys.key(), keys.certificate(), mistakes);
+        }
+        files(config, client, mistakes);
     }
 
     /// This is no mistake, because the server may not ask for a certificate.

@@ -1,0 +1,199 @@
+package io.openwit.cluster;
+
+import io.openwit.cluster.ClusterRoutes.Connection;
+import io.openwit.cluster.ClusterRoutes.Connector;
+import io.openwit.cluster.PeerConnection.Reach;
+import io.openwit.config.HostPort;
+import io.openwit.config.rules.GossipRules;
+import io.openwit.control.Routing;
+import io.openwit.control.Routing.Fitness;
+import io.openwit.control.gossip.Membership;
+import io.openwit.gateway.Routes;
+import io.openwit.model.Clocks;
+import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.Member;
+import io.openwit.model.MemberRole;
+import io.openwit.model.MemberState;
+import io.openwit.model.NodeId;
+import io.openwit.model.RoutingPlan;
+import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
+import io.openwit.telemetry.Telemetry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/// The routes of a standalone member of a cluster. They are those of a gateway, with two differences: the member calls
+/// its own ingest node directly, and it uses another node only after it has reached that node. So a member whose
+/// neighbours are not set up for it keeps its rows, and no batch waits for them.
+///
+/// Design note: [ClusterRoutes] makes the table, so that members and gateways agree. This class only corrects what it
+/// sees of the cluster.
+///
+/// The thread `routing` steps it. The other public methods are thread-safe.
+public final class StandaloneRoutes implements Stepper {
+    /// The time between two looks while a first hello is awaited.
+    private static final long HELLO_LOOK_NANOS = 50_000_000L;
+
+    private final Own own;
+    private final Connector connector;
+    private final Supplier<ClusterView> cluster;
+    private final ClusterRoutes routes;
+    private final UnreachedMembers unreached;
+    private final Wakeup wakeup = new Wakeup();
+    private final Map<NodeId, PeerConnection> peers = new HashMap<>();
+
+    /// What [#routes] sees in this step.
+    private ClusterView corrected = new ClusterView(List.of());
+
+    private volatile boolean hasTriedAll;
+
+    /// The ingest node of this process.
+    ///
+    /// @param door the address on which it listens for batches
+    /// @param isReplaced whether another process has taken its place
+    public record Own(NodeId node, HostPort door, Connection connection, BooleanSupplier isReplaced) {}
+
+    /// Takes the first step, so that there are routes at once.
+    ///
+    /// @param connector for the other nodes
+    public StandaloneRoutes(
+            Own own, Connector connector, Supplier<ClusterView> cluster, Clocks clocks, Telemetry telemetry) {
+        this.own = own;
+        this.connector = connector;
+        this.cluster = cluster;
+        unreached = new UnreachedMembers(telemetry.alarms());
+        routes = new ClusterRoutes(this::open, () -> corrected, clocks, telemetry);
+        step();
+    }
+
+    public Routes current() {
+        return Objects.requireNonNull(routes.current(), "the own node is in the table if no other is");
+    }
+
+    /// Whether each living ingest node has been reached, or has turned out to be out of reach.
+    public boolean hasTriedAll() {
+        return hasTriedAll;
+    }
+
+    /// Whether this member sends no rows to a node because of how the two are set up.
+    public boolean isOutOfReach(NodeId node) {
+        return unreached.contains(node);
+    }
+
+    @Override
+    public boolean step() {
+        // A replaced process refuses all rows, because its own share has no place: the successor is out of its reach.
+        ClusterView view = own.isReplaced().getAsBoolean() ? new ClusterView(List.of()) : cluster.get();
+        peers.values().removeIf(PeerConnection::isClosed);
+        List<Sighting> members = new ArrayList<>();
+        Map<Member, Reach> working = new HashMap<>();
+        for (Sighting sighting : view.members()) {
+            if (!sighting.member().node().equals(own.node())) {
+                Reach reach = reach(sighting.member());
+                members.add(reach == Reach.REACHED ? sighting : closed(sighting));
+                if (isWorking(sighting)) {
+                    working.put(sighting.member(), reach);
+                }
+            }
+        }
+        members.add(self(view, members));
+        members.sort(Comparator.comparing(sighting -> sighting.member().node()));
+        corrected = new ClusterView(members);
+        routes.step();
+        unreached.report(working);
+        hasTriedAll = !working.containsValue(Reach.UNKNOWN);
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        if (hasTriedAll) {
+            routes.awaitWork(maxNanos);
+        } else {
+            wakeup.await(HELLO_LOOK_NANOS);
+        }
+    }
+
+    private Reach reach(Member member) {
+        PeerConnection peer = peers.get(member.node());
+        if (peer == null || !peer.address().toString().equals(member.doors().get(Routing.DOOR))) {
+            return Reach.UNKNOWN;
+        }
+        peer.follow(member.epoch());
+        return peer.reach();
+    }
+
+    private static boolean isWorking(Sighting sighting) {
+        Member member = sighting.member();
+        return sighting.alive()
+                && member.roles().contains(MemberRole.INGEST)
+                && (member.state() == MemberState.READY || member.state() == MemberState.DRAINING);
+    }
+
+    /// Shows a member as one that still starts: it is connected to, but gets no rows.
+    private static Sighting closed(Sighting sighting) {
+        Member member = sighting.member();
+        return member.state() == MemberState.LEAVING
+                ? sighting
+                : new Sighting(with(member, member.doors(), MemberState.JOINING), sighting.alive(), 0);
+    }
+
+    /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is
+    /// open before its doors are. While it stops, it takes the last requests if no other node does.
+    private Sighting self(ClusterView view, List<Sighting> others) {
+        Member member = view.find(own.node()).map(Sighting::member).orElseGet(() -> new Member(
+                own.node(), 0, Set.of(MemberRole.INGEST), Map.of(), MemberState.JOINING, Member.IDLE, 0,
+                RoutingPlan.NONE, Membership.PROTOCOL, ""));
+        MemberState state = switch (member.state()) {
+            case JOINING, READY -> MemberState.READY;
+            case DRAINING -> MemberState.DRAINING;
+            case LEAVING -> anyTakesRows(others, Routing.plan(view)) ? MemberState.LEAVING : MemberState.READY;
+        };
+        return new Sighting(with(member, Map.of(Routing.DOOR, own.door().toString()), state), true, 0);
+    }
+
+    private boolean anyTakesRows(List<Sighting> others, RoutingPlan plan) {
+        Set<NodeId> failing = peers.entrySet().stream()
+                .filter(peer -> peer.getValue().isFailing())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+        return Routing.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
+    }
+
+    private static Member with(Member member, Map<String, String> doors, MemberState state) {
+        return new Member(
+                member.node(), member.epoch(), member.roles(), doors, state, member.capacity(), member.waiting(),
+                member.plan(), member.protocol(), member.program());
+    }
+
+    private Connection open(HostPort address, NodeId node) {
+        if (node.equals(own.node())) {
+            return own.connection();
+        }
+        PeerConnection peer = new PeerConnection(
+                address,
+                own.connection().fingerprintKey().orElseThrow(),
+                corrected.find(node).orElseThrow().member().epoch(),
+                () -> leadsHere(address) ? Optional.empty() : Optional.of(connector.open(address, node)));
+        peers.put(node, peer);
+        return peer;
+    }
+
+    /// A member on another machine announces a loopback address if `ingest_node.bind` has its default.
+    private boolean leadsHere(HostPort address) {
+        HostPort door = own.door();
+        return address.port() == door.port()
+                && (address.host().equals(door.host())
+                        || (HostPort.isLoopback(address.host()) && GossipRules.isAnyAddress(door.host())));
+    }
+}

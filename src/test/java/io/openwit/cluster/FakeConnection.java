@@ -1,0 +1,47 @@
+package io.openwit.cluster;
+
+import io.openwit.model.Batch;
+import io.openwit.model.BatchConsumer;
+import io.openwit.model.FingerprintKey;
+import io.openwit.model.Outcome;
+import java.util.Optional;
+
+/// A connection to an ingest node whose state the test sets. It takes no batches.
+final class FakeConnection implements ClusterRoutes.Connection, BatchConsumer {
+    Optional<FingerprintKey> key = Optional.empty();
+    boolean isFailing;
+    boolean isClosed;
+    int abandoned;
+    int batches;
+
+    @Override
+    public BatchConsumer consumer() {
+        return this;
+    }
+
+    @Override
+    public Outcome consume(Batch batch) {
+        batches++;
+        return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
+    }
+
+    @Override
+    public boolean isFailing() {
+        return isFailing;
+    }
+
+    @Override
+    public Optional<FingerprintKey> fingerprintKey() {
+        return key;
+    }
+
+    @Override
+    public void abandon(String why) {
+        abandoned++;
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+    }
+}
