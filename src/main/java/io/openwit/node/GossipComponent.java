@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.cluster.MemberFile;
 import io.openwit.cluster.OwnMember;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
@@ -30,6 +31,7 @@ import java.util.function.Supplier;
 final class GossipComponent {
     private static final String RECEIVER = "gossip";
     private static final String ANNOUNCER = "gossip-state";
+    private static final String MEMBER_FILE = "gossip-members";
 
     /// Limits the goodbye to the other members. In a cluster of 100 it takes 2 seconds.
     private static final Duration GOODBYE = Duration.ofSeconds(5);
@@ -40,6 +42,7 @@ final class GossipComponent {
     private final Wiring wiring;
     private final OwnMember own;
     private final Membership membership;
+    private final MemberFile file;
 
     /// Joins the cluster, if the configuration names one.
     ///
@@ -86,9 +89,11 @@ final class GossipComponent {
         this.wiring = wiring;
         this.own = own;
         this.membership = membership;
+        file = new MemberFile(wiring.directory().resolve("members"), membership::knownAddresses);
     }
 
     private void join() throws CommandException {
+        membership.lookFor(file.read());
         wiring.loops().start(RECEIVER, membership.receiver());
         try {
             membership.join();
@@ -97,6 +102,7 @@ final class GossipComponent {
             throw CommandException.failed(String.valueOf(e.getMessage()), e);
         }
         wiring.loops().start(ANNOUNCER, new Announcer());
+        wiring.loops().start(MEMBER_FILE, file);
     }
 
     private static Supplier<SharedSecret> secret(Wiring wiring) throws CommandException {
@@ -147,6 +153,9 @@ final class GossipComponent {
     void stop() {
         wiring.loops().stop(ANNOUNCER, wiring.stopTimeout());
         membership.leave(GOODBYE);
+        if (wiring.loops().stop(MEMBER_FILE, wiring.stopTimeout())) {
+            file.step();
+        }
         wiring.loops().stop(RECEIVER, wiring.stopTimeout());
         wiring.loops().stop("gossip-secret", wiring.stopTimeout());
     }

@@ -37,6 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class GossipComponentTest {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
     @TempDir
     private Path directory;
 
@@ -120,6 +122,24 @@ class GossipComponentTest {
         await().untilAsserted(() -> assertThat(started.getFirst().view().alive())
                 .hasSize(3)
                 .allMatch(member -> member.state() == MemberState.READY && member.doors().containsKey("gossip")));
+    }
+
+    /// The node comes back at another port, so the other member cannot find it.
+    @Test
+    void aNodeThatRestartsWhileItsSeedIsDownAsksTheMembersThatItKnew() throws Exception {
+        String listen = "networking.gossip.listen_addr=127.0.0.1:0";
+        String seeds = "networking.gossip.seeds=" + join(wiring("seed", listen));
+        join(wiring("n1", listen, seeds));
+        Wiring before = wiring("n2", listen, seeds);
+        join(before);
+        await().atMost(LIMIT).until(() -> started.getLast().view().alive().size() == 3);
+        started.removeFirst().stop();
+        started.removeLast().stop();
+        before.directory().close();
+
+        join(wiring("n2", listen, seeds));
+
+        await().atMost(LIMIT).until(() -> started.getLast().view().find(new NodeId("n1")).isPresent());
     }
 
     @Test

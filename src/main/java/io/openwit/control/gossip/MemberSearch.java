@@ -7,19 +7,21 @@ import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /// Looks for members that this node does not know, as long as it runs. Thread-safe.
 ///
-/// In each round it sends the record of this node to some addresses of seeds. A node that is there adds this one to its
-/// members and answers with its table, which scalecube-cluster merges. So two parts of a cluster become one again.
+/// In each round it sends the record of this node to some addresses of seeds and of former members. A node that is
+/// there adds this one to its members and answers with its table, which scalecube-cluster merges. So two parts of a
+/// cluster become one again, also if no seed is left.
 ///
 /// Design note: the library gets no seeds, because it takes one address for each, and its list cannot change.
 final class MemberSearch {
@@ -29,7 +31,7 @@ final class MemberSearch {
     /// The pause grows by this for each member, so that a whole cluster asks no more often than four nodes.
     static final Duration ROUND_PER_MEMBER = ROUND.dividedBy(4);
 
-    /// Addresses of one kind that are asked in a round.
+    /// Addresses of seeds that are asked in a round, and as many of former members.
     static final int ASKED = 8;
 
     /// The same while this node knows no other one.
@@ -43,7 +45,9 @@ final class MemberSearch {
     private final Map<String, String> alive;
     private final BiConsumer<String, Message> send;
     private final Clocks clocks;
+    private final FormerMembers former = new FormerMembers();
     private final Rotation ofSeeds = new Rotation();
+    private final Rotation ofFormer = new Rotation();
 
     /// The last answer from each address that is still asked.
     private final Map<String, Answer> answers = new HashMap<>();
@@ -66,6 +70,21 @@ final class MemberSearch {
         this.clocks = clocks;
     }
 
+    /// Adds the address of a member that is not known to be alive.
+    synchronized void lookFor(String address) {
+        if (!address.equals(self.address())) {
+            former.add(address, clocks.monotonicNanos());
+        }
+    }
+
+    /// The addresses that a later start of this node should ask: those of members that are alive, then former ones.
+    synchronized List<String> known() {
+        return Stream.concat(alive.values().stream().sorted(), former.addresses().stream())
+                .distinct()
+                .limit(FormerMembers.MAX_ADDRESSES)
+                .toList();
+    }
+
     /// Lets the next [#step] begin a round.
     void hurry() {
         isDue = true;
@@ -82,11 +101,14 @@ final class MemberSearch {
         roundNanos = now;
         seeds.resolve();
         isDue = false;
-        Set<String> candidates = new HashSet<>(seeds.addresses());
-        answers.keySet().retainAll(candidates);
-        candidates.removeAll(Set.copyOf(alive.values()));
+        Set<String> ofMembers = Set.copyOf(alive.values());
+        former.forget(ofMembers, now);
+        Set<String> seedAddresses = new HashSet<>(seeds.addresses());
+        answers.keySet().removeIf(address -> !seedAddresses.contains(address) && !former.addresses().contains(address));
+        seedAddresses.removeAll(ofMembers);
         int limit = alive.isEmpty() ? ASKED_ALONE : ASKED;
-        List<String> asked = new ArrayList<>(ofSeeds.take(candidates, limit));
+        Set<String> asked = new LinkedHashSet<>(ofSeeds.take(seedAddresses, limit));
+        asked.addAll(ofFormer.take(former.addresses(), limit));
         asked.forEach(address -> send.accept(address, question(address)));
         return true;
     }
@@ -132,8 +154,12 @@ final class MemberSearch {
         answers.put(asked, new Answer(starts));
     }
 
-    /// Whether all seeds have answered, and all members that they have named.
+    /// Whether all seeds have answered, and all members that they have named. Where no seed is another node, one of the
+    /// former members has to answer.
     synchronized boolean isComplete() {
+        if (alive.isEmpty() && !former.addresses().isEmpty()) {
+            return false;
+        }
         return seeds.foreign().stream()
                 .map(seeds::foreignAddresses)
                 .allMatch(addresses -> !addresses.isEmpty() && answers.keySet().containsAll(addresses))

@@ -141,7 +141,7 @@ public final class Membership {
         return search.inspect(message).flatMap(goodbyes::filter);
     }
 
-    /// Receives packets, and asks the seeds. One thread steps it until [#leave] has returned.
+    /// Receives packets, and looks for members. One thread steps it until [#leave] has returned.
     public Stepper receiver() {
         return new Receiver();
     }
@@ -149,6 +149,16 @@ public final class Membership {
     /// The port that is listened on.
     public int port() {
         return port;
+    }
+
+    /// Adds the addresses that [#knownAddresses] gave in an earlier start. They are asked as the seeds are.
+    public void lookFor(List<String> remembered) {
+        remembered.reversed().forEach(search::lookFor);
+    }
+
+    /// The gossip addresses of other members, also of former ones; 64 at most.
+    public List<String> knownAddresses() {
+        return search.known();
     }
 
     /// Asks the seeds for the other members. Does not wait for their answers: a seed that is down is asked again.
@@ -188,14 +198,14 @@ public final class Membership {
     }
 
     /// Waits until the seeds have told their members, and those have answered this node. Once a member has answered,
-    /// the others get [GossipConfig#ANSWER_TIMEOUT].
+    /// the others get [GossipConfig#ANSWER_TIMEOUT]. So do the former members of a node without seeds.
     ///
     /// @param limit for the case that no seed answers, as when this is the first node of a cluster
     public void awaitMembers(Duration limit) throws InterruptedException {
         long end = clocks.monotonicNanos() + limit.toNanos();
         while (clocks.monotonicNanos() - end < 0 && !search.isComplete()) {
             long soon = clocks.monotonicNanos() + GossipConfig.ANSWER_TIMEOUT.toNanos();
-            if (!others.isEmpty() && soon - end < 0) {
+            if ((!others.isEmpty() || seeds.foreign().isEmpty()) && soon - end < 0) {
                 end = soon;
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
@@ -285,9 +295,9 @@ public final class Membership {
             goodbyes.follow(event);
             String id = event.member().id();
             if (event.isRemoved()) {
-                lost(id, "does not answer");
+                lost(event, "does not answer");
             } else if (event.isLeaving()) {
-                lost(id, "has left");
+                lost(event, "has left");
             } else if (event.newMetadata() != null) {
                 try {
                     Member member = MemberCodec.decode(event.newMetadata().duplicate());
@@ -301,9 +311,11 @@ public final class Membership {
             }
         }
 
-        private void lost(String id, String why) {
+        private void lost(MembershipEvent event, String why) {
+            String id = event.member().id();
             others.remove(id);
             addresses.remove(id);
+            search.lookFor(event.member().address());
             members.lost(id, why);
         }
     }

@@ -93,6 +93,26 @@ class MemberSearchTest {
     }
 
     @Test
+    void onlyTheLastFormerMembersAreAskedAndAFewAtATime() {
+        alive.put("n2", "n2:7946");
+        IntStream.range(0, 1000).forEach(pod -> search.lookFor("pod-" + pod + ":7946"));
+
+        assertThat(askedWithin(1)).hasSize(MemberSearch.ASKED);
+        assertThat(askedWithin(20).stream().distinct()).hasSize(FormerMembers.MAX_ADDRESSES).contains("pod-999:7946");
+        assertThat(search.known()).hasSize(FormerMembers.MAX_ADDRESSES).startsWith("n2:7946", "pod-999:7946");
+    }
+
+    @Test
+    void aFormerMemberIsAskedForADayOrWhileThisNodeIsAlone() {
+        search.lookFor("n3:7946");
+        clocks.pass(FormerMembers.FORGET_AFTER.toNanos());
+        assertThat(askedWithin(1)).containsExactly("n3:7946");
+
+        alive.put("n2", "n2:7946");
+        assertThat(askedWithin(1)).isEmpty();
+    }
+
+    @Test
     void theSearchIsCompleteWhenAllSeedsAndTheirMembersHaveAnswered() {
         listed = List.of("192.0.2.1", "192.0.2.2");
         askedWithin(1);

@@ -25,6 +25,8 @@ class MembershipTest {
     /// Three members notice after 4 seconds that one is gone. With the library's own timers they need more than 10.
     private static final Duration NOTICED = Duration.ofSeconds(9);
 
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
     private final List<TestMember> started = new ArrayList<>();
 
     @AfterEach
@@ -42,7 +44,7 @@ class MembershipTest {
     }
 
     private void awaitAlive(String... expected) {
-        await().untilAsserted(() -> assertThat(started).allSatisfy(
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(started).allSatisfy(
                 member -> assertThat(member.alive()).containsExactly(expected)));
     }
 
@@ -127,6 +129,24 @@ class MembershipTest {
         }
 
         awaitAlive("n1.1", "n2.1");
+    }
+
+    @Test
+    void twoHalvesFindEachOtherAgainWithoutASeed() throws IOException {
+        TestMember seed = TestMember.start("seed");
+        for (int node = 1; node <= 4; node++) {
+            with(TestMember.start("n" + node, seed.port()));
+        }
+        awaitAlive("n1.1", "n2.1", "n3.1", "n4.1", "seed.1");
+        seed.leave();
+
+        // With two secrets, each half drops all packets of the other.
+        List<TestMember> half = started.subList(0, 2);
+        half.forEach(member -> member.secret = new SharedSecret("another secret".getBytes(UTF_8)));
+        await().atMost(LIMIT).until(() -> started.stream().allMatch(member -> member.alive().size() <= 2));
+        half.forEach(member -> member.secret = TestMember.SECRET);
+
+        awaitAlive("n1.1", "n2.1", "n3.1", "n4.1");
     }
 
     private static int freePort() throws IOException {

@@ -30,6 +30,7 @@ final class TestMember {
 
     final Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
     final Membership membership;
+    volatile SharedSecret secret;
     private final Thread receiver;
     private volatile boolean stopping;
 
@@ -56,10 +57,11 @@ final class TestMember {
     private TestMember(
             String node, long epoch, GossipConfig config, SharedSecret secret, HostAddresses.Resolver resolver)
             throws IOException {
+        this.secret = secret;
         membership = Membership.open(
                 config,
                 self(node, epoch, MemberState.JOINING),
-                () -> secret,
+                () -> this.secret,
                 new SystemClocks(),
                 new Random(SEEDS.incrementAndGet()),
                 telemetry,

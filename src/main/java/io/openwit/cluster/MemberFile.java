@@ -1,0 +1,95 @@
+package io.openwit.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.disk.FileDisk;
+import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.zip.CRC32C;
+
+/// Keeps the gossip addresses of the other members in a file, so that the next start finds them without a seed. Best
+/// effort: a node works without the file. Used by one thread at a time.
+///
+/// The first line is a checksum of the others, each of which is a HOST:PORT.
+public final class MemberFile implements Stepper {
+    private static final Logger LOG = Logger.getLogger(MemberFile.class.getName());
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /// Room for all addresses that gossip gives, with the longest host names.
+    private static final int MAX_BYTES = 32 << 10;
+
+    private final Path file;
+    private final Supplier<List<String>> known;
+    private final Wakeup wakeup = new Wakeup();
+    private Set<String> saved = Set.of();
+    private boolean hasFailed;
+
+    /// @param known the addresses to keep
+    public MemberFile(Path file, Supplier<List<String>> known) {
+        this.file = file;
+        this.known = known;
+    }
+
+    /// The addresses that the last start knew; empty if the file is missing or damaged.
+    public List<String> read() {
+        if (!Files.exists(file)) {
+            return List.of();
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            String text = new String(in.readNBytes(MAX_BYTES), UTF_8);
+            List<String> addresses = text.lines().skip(1).toList();
+            if (!text.equals(format(addresses))) {
+                throw new IOException("its checksum is wrong");
+            }
+            saved = Set.copyOf(addresses);
+            return addresses;
+        } catch (IOException e) {
+            LOG.warning("the list of known members is ignored, so only the seeds are asked: file=" + file + " reason="
+                    + e.getMessage());
+            return List.of();
+        }
+    }
+
+    /// Writes the file if the addresses have changed.
+    @Override
+    public boolean step() {
+        List<String> addresses = known.get();
+        if (saved.equals(Set.copyOf(addresses))) {
+            return false;
+        }
+        try {
+            new FileDisk().replace(file, ByteBuffer.wrap(format(addresses).getBytes(UTF_8)));
+            saved = Set.copyOf(addresses);
+            hasFailed = false;
+        } catch (IOException e) {
+            LOG.log(hasFailed ? Level.FINE : Level.WARNING,
+                    "the list of known members cannot be written; the node tries again: file=" + file + " reason=" + e);
+            hasFailed = true;
+        }
+        return false;
+    }
+
+    private static String format(List<String> addresses) {
+        StringBuilder lines = new StringBuilder();
+        addresses.forEach(address -> lines.append(address).append('\n'));
+        CRC32C checksum = new CRC32C();
+        checksum.update(lines.toString().getBytes(UTF_8));
+        return "crc32c=" + Long.toHexString(checksum.getValue()) + "\n" + lines;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(INTERVAL.toNanos());
+    }
+}
