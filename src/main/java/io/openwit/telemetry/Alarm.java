@@ -225,6 +225,12 @@ public enum Alarm {
                     + " this member, or it has another fingerprint key. No row is lost, but a retry that reaches both"
                     + " is stored twice.",
             "Set the keys that the alarm names, and restart the node whose configuration has changed."),
+    NODE_ALONE(
+            "node-alone",
+            "The node has had no other member for 10 seconds, although `networking.gossip.seeds` names other nodes. It"
+                    + " works as a cluster of one, and goes on asking.",
+            "Check what the alarm says about each seed: its name, that it runs, the secret, and UDP in both"
+                    + " directions."),
     NODE_BUSY(
             "node-busy",
             "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",

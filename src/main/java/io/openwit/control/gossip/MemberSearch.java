@@ -37,6 +37,8 @@ final class MemberSearch {
     /// The same while this node knows no other one.
     static final int ASKED_ALONE = 32;
 
+    private static final Duration LATELY = ROUND.multipliedBy(5);
+
     /// Begins the correlation id of a question, which its answer repeats. The address that was asked follows.
     private static final String QUESTION = "search ";
 
@@ -55,8 +57,9 @@ final class MemberSearch {
     private volatile boolean isDue = true;
     private long roundNanos;
 
+    /// @param sender the address that the answering node advertises
     /// @param starts the names of the other members that the answering node takes for alive
-    private record Answer(List<String> starts) {}
+    private record Answer(String sender, List<String> starts, long nanos) {}
 
     /// @param self this node in the library's tables
     /// @param alive the address of each other member that is alive, by the name of its start; changed by the caller
@@ -106,7 +109,7 @@ final class MemberSearch {
         Set<String> seedAddresses = new HashSet<>(seeds.addresses());
         answers.keySet().removeIf(address -> !seedAddresses.contains(address) && !former.addresses().contains(address));
         seedAddresses.removeAll(ofMembers);
-        int limit = alive.isEmpty() ? ASKED_ALONE : ASKED;
+        int limit = isAlone() ? ASKED_ALONE : ASKED;
         Set<String> asked = new LinkedHashSet<>(ofSeeds.take(seedAddresses, limit));
         asked.addAll(ofFormer.take(former.addresses(), limit));
         asked.forEach(address -> send.accept(address, question(address)));
@@ -151,13 +154,25 @@ final class MemberSearch {
                 .filter(member -> !member.address().equals(self.address()))
                 .map(Member::id)
                 .toList();
-        answers.put(asked, new Answer(starts));
+        answers.put(asked, new Answer(String.valueOf(answer.sender()), starts, clocks.monotonicNanos()));
+    }
+
+    /// Whether no other member is alive.
+    boolean isAlone() {
+        return alive.isEmpty();
+    }
+
+    /// The advertised address of the node that answers at this address; empty if none has answered lately.
+    synchronized Optional<String> answerer(String address) {
+        return Optional.ofNullable(answers.get(address))
+                .filter(answer -> clocks.monotonicNanos() - answer.nanos() < LATELY.toNanos())
+                .map(Answer::sender);
     }
 
     /// Whether all seeds have answered, and all members that they have named. Where no seed is another node, one of the
     /// former members has to answer.
     synchronized boolean isComplete() {
-        if (alive.isEmpty() && !former.addresses().isEmpty()) {
+        if (isAlone() && !former.addresses().isEmpty()) {
             return false;
         }
         return seeds.foreign().stream()

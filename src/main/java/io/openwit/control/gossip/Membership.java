@@ -59,6 +59,7 @@ public final class Membership {
 
     private final Seeds seeds;
     private final MemberSearch search;
+    private final AloneWatch alone;
     private final String start;
     private volatile Member self;
     private volatile boolean isSearching;
@@ -125,6 +126,7 @@ public final class Membership {
         search = new MemberSearch(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
+        alone = new AloneWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
         members.alive(self, start, address);
     }
 
@@ -264,6 +266,9 @@ public final class Membership {
         @Override
         public boolean step() {
             boolean hasAsked = isSearching && search.step();
+            if (hasAsked) {
+                alone.look();
+            }
             return transport.step() || hasAsked;
         }
 
@@ -303,7 +308,11 @@ public final class Membership {
                     Member member = MemberCodec.decode(event.newMetadata().duplicate());
                     members.alive(member, id, event.member().address());
                     others.put(id, member);
+                    boolean wasAlone = addresses.isEmpty();
                     addresses.put(id, event.member().address());
+                    if (wasAlone) {
+                        hurry(); // the next round clears the alarm
+                    }
                 } catch (ProtocolException e) {
                     LOG.log(Level.WARNING, "a member is ignored, because it does not say what it is: address="
                             + event.member().address(), e);

@@ -34,6 +34,9 @@ final class PacketCheck {
     /// The audit gets an event for each reason at most once in this time.
     static final Duration AUDIT_INTERVAL = Duration.ofSeconds(10);
 
+    /// How long [#mismatch] names a packet.
+    static final Duration MISMATCH_COUNTS = Duration.ofMinutes(1);
+
     /// Runs and addresses that are remembered at most.
     static final int MAX_RUNS = 4096;
 
@@ -65,6 +68,8 @@ final class PacketCheck {
     private final Map<SocketAddress, Long> memberAddresses = new HashMap<>();
 
     private final Map<Refusal, Long> auditedNanos = new EnumMap<>(Refusal.class);
+    private Optional<String> mismatch = Optional.empty();
+    private long mismatchNanos;
     private long secondBegan;
     private int strangersThisSecond;
 
@@ -140,9 +145,18 @@ final class PacketCheck {
         Long audited = auditedNanos.get(reason);
         if (audited == null || now - audited >= AUDIT_INTERVAL.toNanos()) {
             auditedNanos.put(reason, now);
-            telemetry.audit().accessRefused("gossip", from.getAddress().getHostAddress() + ":" + from.getPort(),
-                    "a packet was refused: " + reason.words);
+            String client = from.getAddress().getHostAddress() + ":" + from.getPort();
+            telemetry.audit().accessRefused("gossip", client, "a packet was refused: " + reason.words);
+            if (reason == Refusal.SECRET || reason == Refusal.CLOCK) {
+                mismatch = Optional.of("a packet from " + client + " was refused: " + reason.words);
+                mismatchNanos = now;
+            }
         }
         return Optional.empty();
+    }
+
+    /// Describes a recent packet of a node with another secret or a wrong clock; empty if there was none.
+    Optional<String> mismatch() {
+        return mismatch.filter(_ -> clocks.monotonicNanos() - mismatchNanos < MISMATCH_COUNTS.toNanos());
     }
 }

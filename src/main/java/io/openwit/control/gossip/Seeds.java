@@ -79,11 +79,6 @@ final class Seeds {
                 .toList();
     }
 
-    /// Whether the resolver has answered for this seed, with or without addresses.
-    synchronized boolean isLookedUp(String name) {
-        return resolved.containsKey(name);
-    }
-
     private static String text(InetSocketAddress address) {
         return HostAddresses.address(address.getAddress().getHostAddress(), address.getPort());
     }

@@ -2,13 +2,17 @@ package io.openwit.control.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.control.gossip.MemberRecords.Entry;
+import io.openwit.control.gossip.PacketCheck.Refusal;
+import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +33,10 @@ class MemberSearchTest {
     private final Seeds seeds =
             new Seeds(List.of("all.test:7946"), new HostAddresses(this::resolve, Runnable::run, clocks), () -> {});
     private final MemberSearch search = new MemberSearch(SELF, seeds, alive, this::send, clocks);
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private final PacketCheck check = new PacketCheck(() -> TestMember.SECRET, clocks, telemetry);
+    private final AloneWatch watch =
+            new AloneWatch(SELF.address(), seeds, search, check::mismatch, clocks, telemetry.alarms());
     private List<String> listed = List.of();
 
     private static Member member(String start, String address) {
@@ -66,6 +74,7 @@ class MemberSearchTest {
         for (int second = 0; second < seconds; second++) {
             clocks.passSeconds(1);
             search.step();
+            watch.look();
         }
         return List.copyOf(asked);
     }
@@ -110,6 +119,48 @@ class MemberSearchTest {
 
         alive.put("n2", "n2:7946");
         assertThat(askedWithin(1)).isEmpty();
+    }
+
+    private String alarm() {
+        return telemetry.alarms().standing().get("node-alone");
+    }
+
+    @Test
+    void aNodeThatStaysAloneSaysWhyUntilItFindsAMember() {
+        askedWithin(10);
+        assertThat(alarm()).isNull();
+        askedWithin(1);
+        assertThat(alarm()).endsWith("the name of seed all.test:7946 does not resolve");
+
+        listed = List.of("192.0.2.1", "192.0.2.2");
+        askedWithin(1);
+        assertThat(alarm()).contains("seed all.test:7946 does not answer at 192.0.2.2:7946;", "has another secret");
+
+        check.refuse(Refusal.SECRET, new InetSocketAddress(InetAddress.ofLiteral("192.0.2.2"), 7946));
+        askedWithin(1);
+        assertThat(alarm()).contains("a packet from 192.0.2.2:7946 was refused: it was not signed with the secret");
+
+        answer("192.0.2.2:7946", member("n2", "wrong.test:7946"));
+        askedWithin(1);
+        assertThat(alarm()).contains("answers, but not at its networking.advertise_address, wrong.test:7946");
+
+        alive.put("n2", "n2:7946");
+        askedWithin(1);
+        assertThat(alarm()).isNull();
+
+        alive.clear();
+        askedWithin(11);
+        assertThat(alarm()).contains("does not answer");
+    }
+
+    @Test
+    void aNodeThatIsItsOnlySeedRaisesNoAlarm() {
+        listed = List.of("192.0.2.1", "2001:db8::1");
+
+        askedWithin(60);
+
+        assertThat(alarm()).isNull();
+        assertThat(search.isComplete()).isTrue();
     }
 
     @Test
