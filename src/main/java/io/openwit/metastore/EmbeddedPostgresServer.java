@@ -250,7 +250,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             }
         }
         throw new IOException(
-                "embedded Postgres does not start: " + tail(dir.resolve("server.log"))
+                "its log ends with: " + tail(dir.resolve("server.log"))
                         + "; set metastore.postgres.connection_string to use another Postgres",
                 last);
     }

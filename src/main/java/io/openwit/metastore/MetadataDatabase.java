@@ -24,6 +24,7 @@ import org.flywaydb.core.api.FlywayException;
 import org.flywaydb.core.api.MigrationInfo;
 import org.flywaydb.core.api.MigrationInfoService;
 import org.flywaydb.core.api.MigrationState;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /// The connection to the Postgres that holds OpenWit's metadata, used by [BatchTables], [BatchFinder] and
@@ -48,7 +49,10 @@ public final class MetadataDatabase implements AutoCloseable {
     /// The time limit of a migration, which may have to rewrite every row.
     private static final int MIGRATION_SECONDS = 3_600;
 
-    private final PostgresAddress address;
+    /// Null if there is no Postgres to connect to. Then [#absence] says why.
+    private final @Nullable PostgresAddress address;
+
+    private final String absence;
     private final HikariDataSource pool;
 
     /// Whether the tables are known to have the right version. Any failure clears it, because afterwards another or an
@@ -60,10 +64,11 @@ public final class MetadataDatabase implements AutoCloseable {
     /// @throws MetastoreConfigException the string is malformed
     public MetadataDatabase(String connectionString, int maxConnections) throws MetastoreConfigException {
         address = PostgresAddress.parse(connectionString);
+        absence = "";
         HikariConfig config = new HikariConfig();
         config.setPoolName("metastore");
         config.setJdbcUrl(address.url());
-        config.setDataSourceProperties(properties());
+        config.setDataSourceProperties(properties(address));
         config.setMaximumPoolSize(maxConnections);
         config.setMinimumIdle(0);
         config.setInitializationFailTimeout(-1);
@@ -76,7 +81,26 @@ public final class MetadataDatabase implements AutoCloseable {
         pool = new HikariDataSource(config);
     }
 
-    private Properties properties() {
+    /// A database that connects to nothing. Every call fails with an [IOException] that gives the reason.
+    public static MetadataDatabase absent(String reason) {
+        return new MetadataDatabase(reason);
+    }
+
+    private MetadataDatabase(String absence) {
+        this.absence = absence;
+        address = null;
+        pool = new HikariDataSource();
+    }
+
+    /// @throws IOException there is no Postgres to connect to
+    private PostgresAddress requireAddress() throws IOException {
+        if (address == null) {
+            throw new IOException(absence);
+        }
+        return address;
+    }
+
+    private static Properties properties(PostgresAddress address) {
         Properties properties = new Properties();
         String user = address.user();
         String password = address.password();
@@ -97,7 +121,7 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Host, port and database, without credentials, for messages.
     public String shown() {
-        return address.shown();
+        return address == null ? "no address" : address.shown();
     }
 
     /// Connects once and migrates the tables to the version of this program. May be called again.
@@ -108,8 +132,9 @@ public final class MetadataDatabase implements AutoCloseable {
         if (prepared) {
             return;
         }
+        PostgresAddress server = requireAddress();
         // A connection outside the pool. The pool reports a time-out where Postgres has given the reason for a refusal.
-        try (Connection first = DriverManager.getConnection(address.url(), properties())) {
+        try (Connection first = DriverManager.getConnection(server.url(), properties(server))) {
             if (!first.isValid(CONNECT_SECONDS)) {
                 throw new SQLException("it accepts connections but does not answer");
             }
@@ -123,7 +148,7 @@ public final class MetadataDatabase implements AutoCloseable {
             throw unreachable(e);
         }
         try {
-            migrate();
+            migrate(server);
         } catch (FlywayException e) {
             throw new IOException("Postgres at " + shown() + ": the tables cannot be migrated: " + oneLine(e), e);
         }
@@ -131,7 +156,7 @@ public final class MetadataDatabase implements AutoCloseable {
         prepared = true;
     }
 
-    private void migrate() throws MetastoreConfigException {
+    private void migrate(PostgresAddress server) throws MetastoreConfigException {
         MigrationInfoService info = flyway(pool).info();
         MigrationInfo newest = null;
         for (MigrationInfo applied : info.applied()) {
@@ -143,7 +168,7 @@ public final class MetadataDatabase implements AutoCloseable {
             throw new MetastoreConfigException("Postgres at " + shown() + " holds tables of version "
                     + newest.getVersion() + ", made by a newer OpenWit: start that version or a later one");
         }
-        flyway(info.pending().length == 0 ? pool : patient()).migrate();
+        flyway(info.pending().length == 0 ? pool : patient(server)).migrate();
     }
 
     private void createControlTables() throws IOException {
@@ -178,12 +203,12 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// A data source that waits for an answer as long as a migration may take.
-    private DataSource patient() {
+    private static DataSource patient(PostgresAddress server) {
         PGSimpleDataSource source = new PGSimpleDataSource();
-        source.setURL(address.url());
+        source.setURL(server.url());
         try {
-            for (String name : properties().stringPropertyNames()) {
-                source.setProperty(name, properties().getProperty(name));
+            for (String name : properties(server).stringPropertyNames()) {
+                source.setProperty(name, properties(server).getProperty(name));
             }
             source.setSocketTimeout(MIGRATION_SECONDS);
         } catch (SQLException e) {
@@ -204,6 +229,7 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// @throws IOException Postgres cannot be reached, or failed
     <T> T ask(Query<T> query) throws IOException {
+        requireAddress();
         try (Connection connection = pool.getConnection()) {
             return query.run(connection);
         } catch (SQLException e) {

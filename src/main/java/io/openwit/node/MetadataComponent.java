@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The Postgres of an ingest node: an embedded one in the node's directory, or the one that the configuration names.
 public final class MetadataComponent {
-    /// The address for an embedded Postgres that does not start. No server listens there.
-    private static final String NOWHERE = "postgresql://openwit@127.0.0.1:1/postgres";
-
     private final Wiring wiring;
     private final @Nullable EmbeddedPostgresServer embedded;
     private final MetadataDatabase database;
@@ -38,32 +35,34 @@ public final class MetadataComponent {
     /// @param hasWal whether the node has a WAL already; if so, it also starts without Postgres
     static MetadataComponent start(Wiring wiring, boolean hasWal) throws CommandException {
         Optional<String> connection = wiring.get(ConfigKeys.POSTGRES);
-        EmbeddedPostgresServer embedded = connection.isPresent() ? null : startEmbedded(wiring, hasWal);
-        String address = connection.orElseGet(() -> embedded == null ? NOWHERE : embedded.connectionString());
+        if (connection.isPresent()) {
+            return connect(wiring, null, connection.get());
+        }
+        EmbeddedPostgresServer embedded;
+        try {
+            embedded = EmbeddedPostgresServer.start(
+                    wiring.directory().resolve("postgres"),
+                    binariesCache(wiring.directory().resolve("postgres-binaries")),
+                    wiring.random());
+        } catch (IOException e) {
+            String why = "the embedded Postgres does not start: " + e.getMessage();
+            if (!hasWal) {
+                throw CommandException.failed(why, e);
+            }
+            wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
+                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs");
+            return new MetadataComponent(wiring, null, MetadataDatabase.absent(why), maxBytes(wiring));
+        }
+        return connect(wiring, embedded, embedded.connectionString());
+    }
+
+    private static MetadataComponent connect(Wiring wiring, @Nullable EmbeddedPostgresServer embedded, String address)
+            throws CommandException {
         try {
             MetadataDatabase database = new MetadataDatabase(address, wiring.get(ConfigKeys.POSTGRES_CONNECTIONS));
             return new MetadataComponent(wiring, embedded, database, maxBytes(wiring));
         } catch (MetastoreConfigException e) {
             throw misconfigured(e);
-        }
-    }
-
-    private static @Nullable EmbeddedPostgresServer startEmbedded(Wiring wiring, boolean hasWal)
-            throws CommandException {
-        try {
-            return EmbeddedPostgresServer.start(
-                    wiring.directory().resolve("postgres"),
-                    binariesCache(wiring.directory().resolve("postgres-binaries")),
-                    wiring.random());
-        } catch (IOException e) {
-            if (!hasWal) {
-                throw CommandException.failed("the embedded Postgres does not start: " + e.getMessage(), e);
-            }
-            wiring.telemetry()
-                    .alarms()
-                    .raise(Alarm.EMBEDDED_POSTGRES, "the embedded Postgres does not start: " + e.getMessage()
-                            + "; batches are still accepted, and are added to Postgres after a start at which it runs");
-            return null;
         }
     }
 

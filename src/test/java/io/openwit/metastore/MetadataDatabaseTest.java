@@ -1,6 +1,7 @@
 package io.openwit.metastore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.metastore.BatchInfo.State;
@@ -52,6 +53,15 @@ class MetadataDatabaseTest {
     @AfterEach
     void close() {
         database.close();
+    }
+
+    @Test
+    void anAbsentPostgresFailsEveryCallWithItsReason() {
+        String reason = "the embedded Postgres does not start: its directory has wrong permissions";
+        try (MetadataDatabase absent = MetadataDatabase.absent(reason)) {
+            assertThatIOException().isThrownBy(absent::prepare).withMessage(reason);
+            assertThatIOException().isThrownBy(() -> absent.ask(_ -> true)).withMessage(reason);
+        }
     }
 
     @Test
