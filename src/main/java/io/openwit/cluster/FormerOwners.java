@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// The thread `routing` calls [#see]. The consumers are thread-safe.
 final class FormerOwners {
     /// How long a batch waits for all answers together.
-    static final Duration PATIENCE = Duration.ofSeconds(1);
+    static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final Clocks clocks;
     private final Metrics metrics;
