@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.admin.client.AdminClient;
+import io.openwit.config.HostPort;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import java.io.PrintWriter;
@@ -34,11 +35,21 @@ final class ClusterCommand extends AdminCommand {
                     member.get("used_percent") + " %",
                     member.get("waiting"),
                     member.get("share_percent") + " %",
-                    member.get("doors") instanceof Map<?, ?> doors && doors.get("admin") != null
-                            ? doors.get("admin")
-                            : "");
+                    member.get("doors") instanceof Map<?, ?> doors ? adminAddress(doors) : "");
         }
         return ExitCode.DONE;
+    }
+
+    /// An address on loopback is the same on all machines, so it gets the name of its machine.
+    static String adminAddress(Map<?, ?> doors) {
+        if (!(doors.get("admin") instanceof String admin)) {
+            return "";
+        }
+        if (HostPort.isLoopback(HostPort.parse(admin).host()) && doors.get("gossip") instanceof String gossip) {
+            String machine = HostPort.parse(gossip).host();
+            return HostPort.isLoopback(machine) ? admin : admin + " on " + machine;
+        }
+        return admin;
     }
 
     private static String words(@Nullable Object roles) {
