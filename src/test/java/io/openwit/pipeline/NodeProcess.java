@@ -52,7 +52,7 @@ public final class NodeProcess extends RunningNode implements Killable {
         }
 
         /// The command that runs a program; the caller adds its arguments.
-        List<String> java(Class<?> program) {
+        public List<String> java(Class<?> program) {
             List<String> command = new ArrayList<>(wrapper);
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             command.addAll(JVM_FLAGS);

@@ -1,0 +1,79 @@
+package io.openwit.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigReader;
+import io.openwit.config.rules.ConfigRules;
+import io.openwit.tls.Authority;
+import io.openwit.tls.Authority.Signed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Checks the configurations on the pages about clusters, also where [ClusterRecipesTest] cannot run.
+class PageConfigurationsTest {
+    private static final Optional<String> COMMON = Optional.of("common.yaml");
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @EnumSource
+    void eachRoleOfARecipePassesConfigCheckWithoutAWarning(Recipe recipe) throws Exception {
+        createTheFilesOfAMachine();
+        List<Block> files = yaml(recipe.blocks());
+        Block common = files.stream().filter(block -> block.file().equals(COMMON)).findFirst().orElseThrow();
+
+        assertThat(files).filteredOn(block -> !block.equals(common)).isNotEmpty().allSatisfy(role -> {
+            Path file = write("networking.advertise_address: m1.example\n" + common.text() + role.text());
+            Config config = ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
+            assertThat(ConfigRules.warnings(config, Instant.now())).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docs/cluster.md", "docs/tls.md"})
+    void eachBlockHasOnlyKnownKeysAndValidValues(Path page) throws Exception {
+        assertThat(yaml(Block.of(page))).isNotEmpty().allSatisfy(block -> ConfigReader.read(
+                Optional.of(write(block.text())), List.of(), Optional.empty(), _ -> null, _ -> List.of()));
+    }
+
+    @Test
+    void eachBlockOfARecipeSaysWhereItBelongs() throws Exception {
+        for (Recipe recipe : Recipe.values()) {
+            assertThat(recipe.blocks()).allSatisfy(block -> assertThat(block.place())
+                    .matches("your machine|each node|lb|" + String.join("|", recipe.nodes())));
+        }
+    }
+
+    private static List<Block> yaml(List<Block> blocks) {
+        return blocks.stream().filter(block -> block.language().equals("yaml")).toList();
+    }
+
+    private Path write(String configuration) throws IOException {
+        return Files.writeString(
+                directory.resolve("openwit.yaml"), configuration.replace("/etc/openwit", directory.toString()));
+    }
+
+    private void createTheFilesOfAMachine() throws Exception {
+        Authority authority = new Authority(directory, "root");
+        Signed signed = authority.sign("tls");
+        Files.move(signed.certificate(), directory.resolve("tls.crt"));
+        Files.move(authority.file(), directory.resolve("ca.pem"));
+        for (String tokens : List.of("clients.yaml", "nodes.yaml")) {
+            Files.writeString(directory.resolve(tokens), "tokens: []");
+        }
+        for (String secret : List.of("gossip.secret", "admin.token", "node.token")) {
+            Files.writeString(directory.resolve(secret), "0".repeat(64));
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.openwit.recipes;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// A recipe of `docs/cluster.md`, and the machines that its text asks for.
+enum Recipe {
+    THREE_MACHINES("Three machines", List.of("m1", "m2", "m3"), List.of("m2", "m3")),
+    SEPARATE_ROLES("Separate roles", List.of("m1", "m2", "m3", "m4", "m5", "m6"), List.of("m4", "m5"));
+
+    static final Path PAGE = Path.of("docs/cluster.md");
+
+    /// The machines behind the load balancer.
+    static final List<String> GATEWAYS = List.of("m2", "m3");
+
+    private final String section;
+    private final List<String> nodes;
+    private final List<String> ingestNodes;
+
+    Recipe(String section, List<String> nodes, List<String> ingestNodes) {
+        this.section = section;
+        this.nodes = nodes;
+        this.ingestNodes = ingestNodes;
+    }
+
+    List<String> nodes() {
+        return nodes;
+    }
+
+    List<String> ingestNodes() {
+        return ingestNodes;
+    }
+
+    /// All blocks, in the order in which an operator follows them.
+    List<Block> blocks() throws IOException {
+        List<Block> page = Block.of(PAGE);
+        List<Block> blocks = THREE_MACHINES.ownOf(page);
+        if (this == SEPARATE_ROLES) {
+            List<Block> own = ownOf(page);
+            List<Block> replaced = step(blocks, "Give each machine its role");
+            List<Block> replacing = step(own, "Give six machines their roles");
+            blocks.addAll(blocks.indexOf(replaced.getFirst()), replacing);
+            blocks.removeAll(replaced);
+            own.removeAll(replacing);
+            blocks.addAll(own);
+        }
+        return blocks;
+    }
+
+    private List<Block> ownOf(List<Block> page) {
+        return new ArrayList<>(page.stream().filter(block -> block.section().equals(section)).toList());
+    }
+
+    private static List<Block> step(List<Block> blocks, String step) {
+        return blocks.stream().filter(block -> block.step().equals(step)).toList();
+    }
+}
