@@ -168,6 +168,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("ready", status.ready());
         fields.put("state", status.state());
+        status.detail().ifPresent(detail -> fields.put("detail", detail));
         fields.put("node", status.node());
         fields.put("role", status.role());
         fields.put("doors", status.doors());
@@ -270,7 +271,11 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         if (viewer.isPresent()) {
             String node = path == AdminPath.CLUSTER ? "" : body(request).orElse("?");
             boolean isOfWebPage = request.getHeaders().contains(HttpHeader.ORIGIN);
-            ClusterPaths.serve(path, api.cluster(), node, viewer.get(), isOfWebPage, response, callback);
+            Runnable audit = () -> telemetry.audit().drainOrdered(
+                    node.isBlank() ? api.status().get().node() : node.strip(),
+                    path == AdminPath.DRAIN,
+                    String.valueOf(request.getConnectionMetaData().getRemoteSocketAddress()));
+            ClusterPaths.serve(path, api.cluster(), node, viewer.get(), isOfWebPage, audit, response, callback);
         }
     }
 

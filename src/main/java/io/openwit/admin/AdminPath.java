@@ -25,7 +25,7 @@ public enum AdminPath {
             "",
             "200 if the node is ready, otherwise 503. Both have `ready`, `state`, `node`, `role`, `doors`,"
                     + " `sync_on_write`, and `alarms` with the `name` and `detail` of each. A full WAL raises an"
-                    + " alarm but causes no 503."),
+                    + " alarm but causes no 503. A drained node adds a `detail` with the command that ends the drain."),
     QUERY(
             "POST", "/api/query",
             "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",

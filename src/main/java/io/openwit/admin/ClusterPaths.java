@@ -18,12 +18,14 @@ final class ClusterPaths {
     /// @param node the name of the node to drain, or blank for the one that is asked
     /// @param isOfWebPage whether a browser sends the request for a page. Any page that an operator opens could do so,
     ///     and a node without authentication would obey
+    /// @param audit called when a drain or an undrain has been recorded
     static void serve(
             AdminPath path,
             Cluster cluster,
             String node,
             Viewer viewer,
             boolean isOfWebPage,
+            Runnable audit,
             Response response,
             Callback callback)
             throws IOException {
@@ -39,6 +41,7 @@ final class ClusterPaths {
             }
             try {
                 cluster.drain(node, path == AdminPath.DRAIN);
+                audit.run();
             } catch (IllegalArgumentException e) {
                 error(response, callback, HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
                 return;

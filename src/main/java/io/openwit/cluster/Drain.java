@@ -7,6 +7,7 @@ import io.openwit.control.Routing;
 import io.openwit.disk.FileDisk;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
+import io.openwit.model.DrainOrder;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.Stepper;
@@ -19,32 +20,48 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Whether an operator wants this node to be empty, and how far it is.
 ///
 /// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A
 /// command at this node itself works without both. The desired state is also in a file, so that a restarted node goes
-/// on draining, and never takes work in between. Thread-safe.
+/// on draining, and never takes work in between. Only a later [DrainOrder] ends a drain. Thread-safe.
 public final class Drain implements Stepper {
     private static final Logger LOG = Logger.getLogger(Drain.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /// @param own whether the command came to this node itself, and Postgres or the control plane do not have it yet
-    private record DesiredState(boolean drains, boolean own) {
-        static final DesiredState NONE = new DesiredState(false, false);
+    /// Limits how long a start waits for a Postgres that does not answer.
+    private static final Duration FIRST_STEP = Duration.ofSeconds(2);
 
+    /// @param own whether the command came to this node itself, and Postgres or the control plane do not have it yet
+    private record DesiredState(DrainOrder order, boolean own) {
+        static final DesiredState NONE = new DesiredState(DrainOrder.NONE, false);
+        private static final Pattern MICROS = Pattern.compile("[0-9]{1,18}");
+
+        /// Release 0.2.0 reads only the first and the last word, and writes no time between them.
         static DesiredState parse(String text) {
-            return new DesiredState(text.startsWith("drain"), text.endsWith("own"));
+            Matcher micros = MICROS.matcher(text);
+            return new DesiredState(
+                    new DrainOrder(text.startsWith("drain"), micros.find() ? Long.parseLong(micros.group()) : 0),
+                    text.endsWith("own"));
+        }
+
+        boolean drains() {
+            return order.drains();
         }
 
         @Override
         public String toString() {
-            return (drains ? "drain" : "work") + (own ? " own" : "");
+            return (drains() ? "drain " : "work ") + order.micros() + (own ? " own" : "");
         }
     }
 
@@ -55,6 +72,7 @@ public final class Drain implements Stepper {
     private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
     private final List<BooleanSupplier> conditions = new CopyOnWriteArrayList<>();
     private final Wakeup wakeup = new Wakeup();
+    private final CountDownLatch stepped = new CountDownLatch(1);
     private volatile DesiredState desired;
     private volatile Optional<ControlStore> store = Optional.empty();
     private volatile Supplier<ClusterView> view = () -> new ClusterView(List.of());
@@ -72,7 +90,7 @@ public final class Drain implements Stepper {
         this.clocks = clocks;
         desired = Files.exists(file) ? DesiredState.parse(Files.readString(file).strip()) : DesiredState.NONE;
         if (desired.drains()) {
-            LOG.warning("the node goes on draining, and takes no new work until `openwit undrain`");
+            LOG.warning("the node goes on draining, and " + untilUndrain());
         }
     }
 
@@ -97,21 +115,38 @@ public final class Drain implements Stepper {
         }
     }
 
+    /// Waits for the first [#step], so that a drained node with an empty disk is not ready in between.
+    public void awaitFirstStep() throws InterruptedException {
+        if (!stepped.await(FIRST_STEP.toNanos(), TimeUnit.NANOSECONDS)) {
+            LOG.info("the node starts although Postgres has not said yet whether it is drained");
+        }
+    }
+
     /// Carries out a command at this node.
     ///
     /// @throws IllegalArgumentException only another node can carry it out; the message says which
     /// @throws IOException the file cannot be written; nothing has changed
     public synchronized void command(boolean drains) throws IOException {
-        if (!drains && store.isEmpty() && isPlanned().orElse(false)) {
+        if (!drains && store.isEmpty() && Routing.plan(view.get()).draining().contains(node)) {
             throw new IllegalArgumentException("the control plane drains " + node + ": call `openwit undrain " + node
                     + "` with --url of a control node or an ingest node");
         }
-        change(desired, new DesiredState(drains, drains || store.isPresent()));
+        DrainOrder order = new DrainOrder(drains, desired.order().micros());
+        change(desired, new DesiredState(order, drains || store.isPresent()));
         wakeup.wake();
     }
 
     public boolean drains() {
         return desired.drains();
+    }
+
+    /// Says why the node takes no work, and what ends that; empty if it does not drain.
+    public Optional<String> explain() {
+        return drains() ? Optional.of("an operator has drained this node, so it " + untilUndrain()) : Optional.empty();
+    }
+
+    private String untilUndrain() {
+        return "takes no new work until `openwit undrain " + node + "`";
     }
 
     /// Whether the node drains and has nothing left.
@@ -136,16 +171,16 @@ public final class Drain implements Stepper {
         } else if (emptySince == -1) {
             emptySince = clocks.monotonicNanos();
         }
+        stepped.countDown();
         return false;
     }
 
     private DesiredState shared(DesiredState before, ControlStore shared) {
         try {
             if (before.own()) {
-                shared.drain(node, before.drains());
-                return new DesiredState(before.drains(), false);
+                return new DesiredState(shared.drain(node, before.drains(), before.order()), false);
             }
-            return new DesiredState(shared.drains().contains(node), false);
+            return new DesiredState(shared.reconcile(node, before.order(), shared.orders()), false);
         } catch (IOException e) {
             LOG.log(Level.FINE, "Postgres does not say whether the node drains, so nothing changes", e);
             return before;
@@ -153,17 +188,11 @@ public final class Drain implements Stepper {
     }
 
     private DesiredState planned(DesiredState before) {
-        return isPlanned()
-                .filter(isIn -> isIn || !before.own())
-                .map(isIn -> new DesiredState(isIn, false))
-                .orElse(before);
-    }
-
-    /// Whether the control plane wants this node to be empty; empty if no control node is alive.
-    private Optional<Boolean> isPlanned() {
-        return Optional.of(Routing.plan(view.get()))
-                .filter(plan -> !plan.equals(RoutingPlan.NONE))
-                .map(plan -> plan.draining().contains(node));
+        RoutingPlan plan = Routing.plan(view.get());
+        if (plan.equals(RoutingPlan.NONE) || (before.own() && !plan.draining().contains(node))) {
+            return before;
+        }
+        return new DesiredState(before.order().updatedBy(plan.order(node)), false);
     }
 
     /// Does nothing if a command came in between.
@@ -174,7 +203,7 @@ public final class Drain implements Stepper {
         new FileDisk().replace(file, ByteBuffer.wrap(now.toString().getBytes(UTF_8)));
         desired = now;
         if (now.drains() != before.drains()) {
-            LOG.info(now.drains() ? "the node drains, and takes no new work" : "the node takes work again");
+            LOG.info(now.drains() ? "the node drains, and " + untilUndrain() : "the node takes work again");
             tell(now.drains());
         }
     }

@@ -3,6 +3,10 @@ package io.openwit.control;
 import io.openwit.control.ControlStore.Lease;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.DrainOrder;
+import io.openwit.model.Member;
+import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.model.Stepper;
@@ -11,6 +15,8 @@ import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -35,6 +41,9 @@ public final class ControlPlane implements Stepper {
     /// Limits the nodes in a plan, because the metadata of a member has little room. Drained nodes say so themselves.
     static final int MAX_NODES = 40;
 
+    /// A full plan still has room for so many nodes that are taken back.
+    private static final int MIN_UNDRAINED = 1;
+
     private static final Logger LOG = Logger.getLogger(ControlPlane.class.getName());
 
     private final String start;
@@ -46,7 +55,10 @@ public final class ControlPlane implements Stepper {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
-    private Set<NodeId> draining = Set.of();
+
+    /// The last order for each member that has one. They outlive a Postgres that loses them.
+    private Map<NodeId, DrainOrder> orders = Map.of();
+
     private Set<NodeId> overloaded = Set.of();
     private long lookedNanos;
 
@@ -89,7 +101,7 @@ public final class ControlPlane implements Stepper {
             Lease held = store.lease(start, highestTerm(), lease);
             if (held.holder().equals(start)) {
                 lead(held.term(), asked);
-                draining = store.drains();
+                readOrders();
             } else {
                 follow(held);
             }
@@ -136,6 +148,17 @@ public final class ControlPlane implements Stepper {
         telemetry.metrics().controlLeading.set(1);
     }
 
+    private void readOrders() throws IOException {
+        Map<NodeId, DrainOrder> stored = store.orders();
+        Map<NodeId, DrainOrder> read = new HashMap<>();
+        for (Sighting sighting : view.get().members()) {
+            NodeId node = sighting.member().node();
+            read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainOrder.NONE), stored));
+        }
+        read.values().removeIf(DrainOrder.NONE::equals);
+        orders = read;
+    }
+
     private synchronized void follow(Lease other) {
         if (term != 0) {
             LOG.log(Level.INFO, "another node leads the control plane: leader={0} term={1}",
@@ -150,31 +173,46 @@ public final class ControlPlane implements Stepper {
 
     private void look() {
         ClusterView seen = view.get();
+        Set<NodeId> draining = orders.keySet().stream().filter(this::drains).collect(Collectors.toSet());
         long now = clocks.monotonicNanos();
         if (now - lookedNanos >= lookInterval.toNanos()) {
             lookedNanos = now;
             overloaded = loads.look(seen, draining);
         }
-        Set<NodeId> drained = limited(draining.stream()
-                .filter(node -> seen.find(node).isPresent())
-                .collect(Collectors.toSet()), MAX_NODES);
+        Set<NodeId> drained = limited(draining, MAX_NODES);
         Set<NodeId> full = new TreeSet<>(overloaded);
         full.removeAll(drained);
-        publish(drained, limited(full, MAX_NODES - drained.size()));
+        full = limited(full, MAX_NODES - drained.size());
+        // A node without Postgres goes on draining until the plan has its `undrain`.
+        Set<NodeId> undrained = limited(seen.alive().stream()
+                .filter(member -> member.state() == MemberState.DRAINING)
+                .map(Member::node)
+                .filter(node -> orders.containsKey(node) && !drains(node))
+                .collect(Collectors.toSet()), Math.max(MIN_UNDRAINED, MAX_NODES - drained.size() - full.size()));
+        Map<NodeId, DrainOrder> timed = new HashMap<>(orders);
+        timed.keySet().removeIf(node -> !drained.contains(node) && !undrained.contains(node));
+        timed.values().removeIf(order -> !order.isTimed());
+        publish(drained, full, timed);
+    }
+
+    private boolean drains(NodeId node) {
+        return orders.getOrDefault(node, DrainOrder.NONE).drains();
     }
 
     private static Set<NodeId> limited(Set<NodeId> nodes, int limit) {
         return nodes.stream().sorted().limit(limit).collect(Collectors.toUnmodifiableSet());
     }
 
-    private synchronized void publish(Set<NodeId> drained, Set<NodeId> full) {
+    private synchronized void publish(Set<NodeId> drained, Set<NodeId> full, Map<NodeId, DrainOrder> timed) {
         if (!isLeading()) {
             return;
         }
         if (plan.term() != term) {
-            plan = new RoutingPlan(term, 1, drained, full);
-        } else if (!plan.draining().equals(drained) || !plan.overloaded().equals(full)) {
-            plan = new RoutingPlan(term, plan.revision() + 1, drained, full);
+            plan = new RoutingPlan(term, 1, drained, full, timed);
+        } else if (!plan.draining().equals(drained)
+                || !plan.overloaded().equals(full)
+                || !plan.orders().equals(timed)) {
+            plan = new RoutingPlan(term, plan.revision() + 1, drained, full, timed);
         }
         telemetry.metrics().nodesLeftOut.labelValues("draining").set(drained.size());
         telemetry.metrics().nodesLeftOut.labelValues("overloaded").set(full.size());

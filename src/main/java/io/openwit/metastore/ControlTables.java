@@ -1,13 +1,13 @@
 package io.openwit.metastore;
 
 import io.openwit.control.ControlStore;
+import io.openwit.model.DrainOrder;
 import io.openwit.model.NodeId;
 import java.io.IOException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.Map;
 
 /// The Postgres tables of the control plane. Thread-safe.
 public final class ControlTables implements ControlStore {
@@ -23,9 +23,11 @@ public final class ControlTables implements ControlStore {
             where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()""";
 
     private final MetadataDatabase database;
+    private final DrainTables drains;
 
     public ControlTables(MetadataDatabase database) {
         this.database = database;
+        drains = new DrainTables(database);
     }
 
     @Override
@@ -62,32 +64,21 @@ public final class ControlTables implements ControlStore {
     }
 
     @Override
-    public Set<NodeId> drains() throws IOException {
+    public Map<NodeId, DrainOrder> orders() throws IOException {
         prepare();
-        return database.ask(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("select node from openwit_drains");
-                    ResultSet rows = select.executeQuery()) {
-                Set<NodeId> nodes = new HashSet<>();
-                while (rows.next()) {
-                    nodes.add(new NodeId(rows.getString(1)));
-                }
-                return Set.copyOf(nodes);
-            }
-        });
+        return drains.orders();
     }
 
     @Override
-    public void drain(NodeId node, boolean wanted) throws IOException {
+    public DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException {
         prepare();
-        String sql = wanted
-                ? "insert into openwit_drains (node) values (?) on conflict do nothing"
-                : "delete from openwit_drains where node = ?";
-        database.change(connection -> {
-            try (PreparedStatement change = connection.prepareStatement(sql)) {
-                change.setString(1, node.value());
-                change.executeUpdate();
-            }
-        });
+        return drains.drain(node, wanted, after);
+    }
+
+    @Override
+    public void restore(NodeId node, DrainOrder order) throws IOException {
+        prepare();
+        drains.restore(node, order);
     }
 
     private void prepare() throws IOException {

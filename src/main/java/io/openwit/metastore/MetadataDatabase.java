@@ -44,7 +44,7 @@ public final class MetadataDatabase implements AutoCloseable {
     private static final int SILENT_SECONDS = LOCK_SECONDS - 1;
 
     private static final String SCHEMA_HISTORY = "openwit_schema_history";
-    private static final String CONTROL_TABLES = controlTables();
+    private static final String CONTROL_TABLES = script("/db/control.sql");
 
     /// The time limit of a migration, which may have to rewrite every row.
     private static final int MIGRATION_SECONDS = 3_600;
@@ -184,8 +184,9 @@ public final class MetadataDatabase implements AutoCloseable {
         });
     }
 
-    private static String controlTables() {
-        try (InputStream in = MetadataDatabase.class.getResourceAsStream("/db/control.sql")) {
+    /// The text of a resource with SQL.
+    static String script(String path) {
+        try (InputStream in = MetadataDatabase.class.getResourceAsStream(path)) {
             return new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException("this program is incomplete", e);

@@ -1,5 +1,7 @@
 package io.openwit.model;
 
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /// Which ingest nodes the control plane keeps out of the routing, although they are alive. Immutable.
@@ -10,7 +12,9 @@ import java.util.Set;
 /// @param revision rises with each change by the same leader
 /// @param draining nodes that an operator wants to empty
 /// @param overloaded nodes that are too full, until they have room again
-public record RoutingPlan(long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded)
+/// @param orders the timed orders of the nodes in `draining`, and of nodes that still drain after an `undrain`
+public record RoutingPlan(
+        long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded, Map<NodeId, DrainOrder> orders)
         implements
             Comparable<RoutingPlan> {
     /// The plan without a control plane.
@@ -19,6 +23,18 @@ public record RoutingPlan(long term, long revision, Set<NodeId> draining, Set<No
     public RoutingPlan {
         draining = Set.copyOf(draining);
         overloaded = Set.copyOf(overloaded);
+        orders = Map.copyOf(orders);
+    }
+
+    /// A plan whose drains have no times.
+    public RoutingPlan(long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded) {
+        this(term, revision, draining, overloaded, Map.of());
+    }
+
+    /// What the plan says about the drain of a node; empty if it says nothing.
+    public Optional<DrainOrder> order(NodeId node) {
+        return Optional.ofNullable(orders.get(node))
+                .or(() -> draining.contains(node) ? Optional.of(DrainOrder.UNTIMED_DRAIN) : Optional.empty());
     }
 
     /// Orders plans by age, the oldest first.

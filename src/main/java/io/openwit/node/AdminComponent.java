@@ -58,7 +58,7 @@ final class AdminComponent {
             throws CommandException {
         Optional<Supplier<String>> operators = credentials.ofOperators();
         AdminApi api = new AdminApi(
-                () -> status(cluster.state().state()),
+                () -> status(cluster.state().state(), cluster.drain().explain()),
                 (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
                 batches,
                 storage.map(own -> own.queries(cluster.members())),
@@ -74,10 +74,11 @@ final class AdminComponent {
         return new AdminServer(config, api, wiring.telemetry(), wiring.virtualThreads());
     }
 
-    private NodeStatus status(MemberState state) {
+    private NodeStatus status(MemberState state, Optional<String> detail) {
         return new NodeStatus(
                 state == MemberState.READY,
                 state.label(),
+                detail,
                 wiring.get(ConfigKeys.NODE_ID_KEY).value(),
                 wiring.role().label(),
                 wiring.doors().addresses(),

@@ -63,6 +63,7 @@ final class Startup {
             case STORAGE -> storageNode();
             case CONTROL -> controlNode();
         };
+        cluster.drain().awaitFirstStep();
         cluster.state().becomeReady();
     }
 

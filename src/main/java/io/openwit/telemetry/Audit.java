@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/// Events that matter for security, one JSON line each: refused accesses and TLS handshakes, reached quotas and
-/// reloaded files. They wait here until a thread of the node writes them to the audit file. Thread-safe.
+/// Events that matter for security, one JSON line each: refused accesses and TLS handshakes, reached quotas,
+/// reloaded files and drains. They wait here until a thread of the node writes them to the audit file. Thread-safe.
 ///
 /// In a flood of refusals, [RefusalWindow] chooses those that get a line, and further lines count the others.
 /// No event contains a token or a payload.
@@ -30,8 +30,11 @@ public final class Audit {
     private static final String QUOTA_REACHED = "quota_reached";
     private static final String FILE_RELOADED = "file_reloaded";
     private static final String FILE_REFUSED = "file_refused";
-    private static final List<String> EVENTS =
-            List.of(ACCESS_REFUSED, HANDSHAKE_REFUSED, QUOTA_REACHED, FILE_RELOADED, FILE_REFUSED);
+    private static final String DRAIN_ORDERED = "drain_ordered";
+    private static final String UNDRAIN_ORDERED = "undrain_ordered";
+    private static final List<String> EVENTS = List.of(
+            ACCESS_REFUSED, HANDSHAKE_REFUSED, QUOTA_REACHED, FILE_RELOADED, FILE_REFUSED, DRAIN_ORDERED,
+            UNDRAIN_ORDERED);
 
     private static final String BEFORE_EVENT = ",\"event\":\"";
 
@@ -84,6 +87,13 @@ public final class Audit {
         } else {
             add(MAX_WAITING, FILE_REFUSED, "files", files, "reason", mistake);
         }
+    }
+
+    /// An operator has drained a node, or has taken it back.
+    ///
+    /// @param client address of the operator
+    public void drainOrdered(String node, boolean drains, String client) {
+        add(MAX_WAITING, drains ? DRAIN_ORDERED : UNDRAIN_ORDERED, "node", node, "client", address(client));
     }
 
     /// Takes all lines that wait, without line ends.

@@ -261,7 +261,8 @@ public final class Metrics {
             "openwit_audit_events_total", "events",
             "Events of the audit file",
             new Label("event",
-                    "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded` or `file_refused`"));
+                    "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded`, `file_refused`,"
+                            + " `drain_ordered` or `undrain_ordered`"));
     public final Counter auditDropped = counter(
             "openwit_audit_dropped_total", "events",
             "Events without a line of their own in the audit file, because of a flood");

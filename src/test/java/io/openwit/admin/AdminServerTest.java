@@ -102,7 +102,8 @@ class AdminServerTest {
 
     private AdminApi api(Optional<AdminApi.Batches> batches) {
         return new AdminApi(
-                () -> new NodeStatus(ready, "ready", "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true),
+                () -> new NodeStatus(
+                        ready, "ready", Optional.empty(), "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true),
                 (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
                     case "Bearer acme" -> Optional.of(new Viewer(Optional.of(new TenantId("acme"))));
                     case "Bearer other" -> Optional.of(new Viewer(Optional.of(new TenantId("other"))));
@@ -160,6 +161,11 @@ class AdminServerTest {
         assertThat(post("/api/cluster/undrain", "n1", "root").body()).doesNotContain("\"n1\"");
         assertThat(post("/api/cluster/drain", "n2", "root").statusCode()).isEqualTo(400);
         assertThat(get("/api/cluster/drain", "root").statusCode()).isEqualTo(405);
+
+        assertThat(telemetry.audit().take().stream().filter(line -> line.contains("drain_ordered")))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("\"drain_ordered\",\"node\":\"n1\",\"client\":\"127.0.0.1:"),
+                        line -> assertThat(line).contains("\"undrain_ordered\",\"node\":\"n1\""));
     }
 
     @AfterEach

@@ -6,10 +6,18 @@ import static io.openwit.cluster.Sightings.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.control.ControlPlane;
 import io.openwit.control.ControlStore;
 import io.openwit.control.TestStore;
+import io.openwit.control.Thresholds;
 import io.openwit.model.ClusterView;
+import io.openwit.model.DrainOrder;
+import io.openwit.model.Member;
+import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
+import io.openwit.model.RoutingPlan;
+import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +25,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,10 +78,10 @@ class DrainStateTest {
     @Test
     void nodeFollowsPostgresAndKeepsItsStateWhilePostgresIsAway() throws IOException {
         Drain drain = start(Optional.of(postgres));
-        postgres.drains.add(N1);
+        order(true);
         drain.step();
 
-        postgres.drains.clear();
+        order(false);
         postgres.away = true;
         drain.step();
         assertThat(refusals).containsExactly(true);
@@ -78,6 +89,96 @@ class DrainStateTest {
         postgres.away = false;
         drain.step();
         assertThat(refusals).containsExactly(true, false);
+    }
+
+    private DrainOrder order(boolean drains) throws IOException {
+        return postgres.drain(N1, drains, DrainOrder.NONE);
+    }
+
+    @Test
+    void neitherAMissingRowNorAnOlderCopyOfPostgresChangesTheDrain() throws IOException {
+        DrainOrder oldUndrain = order(false);
+        DrainOrder drained = order(true);
+        start(Optional.of(postgres)).step();
+
+        for (Map<NodeId, DrainOrder> restored : List.of(Map.<NodeId, DrainOrder>of(), Map.of(N1, oldUndrain))) {
+            postgres.orders.clear();
+            postgres.orders.putAll(restored);
+            start(Optional.of(postgres)).step();
+            assertThat(refusals).containsOnly(true);
+            assertThat(postgres.orders).containsEntry(N1, drained);
+        }
+
+        order(false);
+        Drain drain = start(Optional.of(postgres));
+        drain.step();
+        postgres.orders.put(N1, drained);
+        drain.step();
+        assertThat(drain.drains()).isFalse();
+        assertThat(postgres.drains()).isEmpty();
+    }
+
+    @Test
+    void nodeWithAnEmptyDiskIsStillDrainedAndNamesTheCommand() throws IOException {
+        order(true);
+        Drain drain = start(Optional.of(postgres));
+
+        drain.step();
+
+        assertThat(drain.explain().orElseThrow()).contains("`openwit undrain n1`");
+    }
+
+    /// That release may have carried out an `undrain` while the node was stopped for its upgrade.
+    @Test
+    void drainThatOnlyRelease020HasSeenEndsWithItsRow() throws IOException {
+        Files.writeString(directory.resolve("drain"), "drain");
+        Drain drain = start(Optional.of(postgres));
+
+        drain.step();
+
+        assertThat(refusals).containsExactly(true, false);
+    }
+
+    @Test
+    void nodeWithoutPostgresDrainsUntilThePlanHasALaterUndrain() throws IOException {
+        Drain drain = start(Optional.empty());
+        DrainOrder oldUndrain = order(false);
+        order(true);
+        ControlPlane leader = newLeader(drain);
+        follow(leader, drain);
+
+        postgres.orders.clear();
+        follow(leader, drain);
+        assertThat(postgres.drains()).as("the leader writes the row again").containsExactly(N1);
+
+        postgres.orders.clear();
+        leader = newLeader(drain);
+        follow(leader, drain);
+        postgres.orders.put(N1, oldUndrain);
+        follow(leader, drain);
+        assertThat(refusals).containsExactly(true);
+
+        order(false);
+        follow(leader, drain);
+        assertThat(refusals).containsExactly(true, false);
+    }
+
+    private ControlPlane newLeader(Drain drain) {
+        Supplier<ClusterView> seen = () -> announced(
+                N1, drain.drains() ? MemberState.DRAINING : MemberState.READY, RoutingPlan.NONE);
+        return new ControlPlane("c1", postgres, seen, Thresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE, clocks,
+                new Telemetry(clocks, OpenTelemetry.noop()));
+    }
+
+    private void follow(ControlPlane leader, Drain drain) {
+        leader.step();
+        cluster = announced(new NodeId("c1"), MemberState.READY, leader.plan());
+        drain.step();
+    }
+
+    private static ClusterView announced(NodeId node, MemberState state, RoutingPlan plan) {
+        Member member = new Member(node, 1, Set.of(), Map.of(), state, Member.IDLE, 0, plan, 1, "test");
+        return view(new ClusterView.Sighting(member, true, 0));
     }
 
     @Test
@@ -92,7 +193,7 @@ class DrainStateTest {
         restarted.step();
         restarted.step();
 
-        assertThat(postgres.drains).containsExactly(N1);
+        assertThat(postgres.drains()).containsExactly(N1);
         assertThat(restarted.drains()).isTrue();
     }
 

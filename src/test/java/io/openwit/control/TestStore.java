@@ -1,19 +1,27 @@
 package io.openwit.control;
 
 import io.openwit.model.Clocks;
+import io.openwit.model.DrainOrder;
 import io.openwit.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /// Keeps what Postgres would keep, and can be away.
 public final class TestStore implements ControlStore {
+    public final Map<NodeId, DrainOrder> orders = new HashMap<>();
+
+    /// Drains without a time, as in a Postgres that has no record of undrains.
     public final Set<NodeId> drains = new HashSet<>();
+
     public boolean away;
     private final Clocks clocks;
     private Lease lease = new Lease("", 0);
     private long endNanos;
+    private long micros;
 
     public TestStore(Clocks clocks) {
         this.clocks = clocks;
@@ -47,18 +55,25 @@ public final class TestStore implements ControlStore {
     }
 
     @Override
-    public Set<NodeId> drains() throws IOException {
+    public Map<NodeId, DrainOrder> orders() throws IOException {
         answer();
-        return Set.copyOf(drains);
+        Map<NodeId, DrainOrder> all = new HashMap<>(orders);
+        drains.forEach(node -> all.put(node, DrainOrder.UNTIMED_DRAIN));
+        return all;
     }
 
     @Override
-    public void drain(NodeId node, boolean wanted) throws IOException {
+    public DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException {
+        micros = Math.max(micros, after.micros()) + 1;
+        DrainOrder order = new DrainOrder(wanted, micros);
+        restore(node, order);
+        return order;
+    }
+
+    @Override
+    public void restore(NodeId node, DrainOrder order) throws IOException {
         answer();
-        if (wanted) {
-            drains.add(node);
-        } else {
-            drains.remove(node);
-        }
+        drains.remove(node);
+        orders.merge(node, order, (stored, given) -> stored.micros() < given.micros() ? given : stored);
     }
 }

@@ -7,13 +7,16 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.control.ControlPlane;
 import io.openwit.control.ControlStore.Lease;
 import io.openwit.control.Thresholds;
-import io.openwit.model.ClusterView;
 import io.openwit.model.Clocks;
+import io.openwit.model.ClusterView;
+import io.openwit.model.DrainOrder;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingPlan;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.PreparedStatement;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,11 +135,63 @@ class ControlTablesTest {
     @Test
     void drainsStayUntilTheyAreTakenBack() throws Exception {
         NodeId node = new NodeId("n1");
-        tables.drain(node, true);
-        tables.drain(node, true);
-        assertThat(tables.drains()).containsExactly(node);
+        tables.drain(node, true, DrainOrder.NONE);
+        DrainOrder drain = tables.drain(node, true, DrainOrder.NONE);
+        assertThat(tables.drains()).contains(node);
 
-        tables.drain(node, false);
-        assertThat(tables.drains()).isEmpty();
+        DrainOrder undrain = tables.drain(node, false, DrainOrder.NONE);
+        tables.restore(node, drain);
+        assertThat(tables.orders()).containsEntry(node, undrain);
+        assertThat(sql("delete from openwit_drains where node = 'n1'")).as("rows that release 0.2.0 reads").isZero();
+    }
+
+    @Test
+    void aLostRowIsNoUndrainButTheStatementOfRelease020Is() throws Exception {
+        NodeId node = new NodeId("n2");
+        DrainOrder drain = tables.drain(node, true, DrainOrder.NONE);
+
+        for (String loss : List.of(
+                "delete from openwit_drains where node = 'n2'",
+                "truncate openwit_drains",
+                "drop table openwit_undrains; drop function openwit_note_undrain cascade; truncate openwit_drains")) {
+            sql(loss);
+            assertThat(tables.reconcile(node, drain, tables.orders())).isEqualTo(drain);
+            assertThat(tables.orders()).containsEntry(node, drain);
+        }
+
+        database.change(connection -> {
+            try (PreparedStatement old = connection.prepareStatement("delete from openwit_drains where node = ?")) {
+                old.setString(1, "n2");
+                old.executeUpdate();
+            }
+        });
+        assertThat(tables.reconcile(node, drain, tables.orders()).drains()).isFalse();
+    }
+
+    @Test
+    void aUserWhoMayNotCreateTablesStillDrainsAndUndrains() throws Exception {
+        NodeId node = new NodeId("n3");
+        tables.orders();
+        sql("""
+                drop table openwit_undrains; drop function openwit_note_undrain cascade;
+                create role limited; grant select, insert, update, delete on all tables in schema public to limited""");
+        String address = postgres.connectionString();
+        try (MetadataDatabase limited = new MetadataDatabase(
+                address + (address.contains("?") ? "&" : "?") + "options=-c%20role%3Dlimited", 2)) {
+            ControlTables untimed = new ControlTables(limited);
+
+            DrainOrder drain = untimed.drain(node, true, DrainOrder.NONE);
+            assertThat(untimed.orders()).containsEntry(node, DrainOrder.UNTIMED_DRAIN);
+            untimed.drain(node, false, DrainOrder.NONE);
+            assertThat(untimed.reconcile(node, drain, untimed.orders()).drains()).isFalse();
+        }
+    }
+
+    private int sql(String text) throws IOException {
+        return database.ask(connection -> {
+            try (Statement statement = connection.createStatement()) {
+                return statement.executeUpdate(text);
+            }
+        });
     }
 }

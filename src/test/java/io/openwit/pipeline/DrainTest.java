@@ -55,6 +55,7 @@ class DrainTest {
             assertThat(refused.statusCode()).isEqualTo(503);
             assertThat(refused.headers().firstValue("Retry-After")).isPresent();
             assertThat(node.admin("/health/ready")).contains("\"ready\" : false").contains("\"state\" : \"draining\"");
+            assertThat(node.admin("/health/ready")).contains("until `openwit undrain n1`");
             assertThat(node.admin("/health/live")).contains("\"live\" : true");
 
             control.kill();

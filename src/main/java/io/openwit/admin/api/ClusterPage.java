@@ -6,6 +6,7 @@ import io.openwit.control.ControlStore;
 import io.openwit.control.Routing;
 import io.openwit.model.ClusterView;
 import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.DrainOrder;
 import io.openwit.model.Member;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
@@ -112,7 +113,7 @@ public record ClusterPage(
         if (chosen.equals(node)) {
             drain.command(wanted);
         } else if (store.isPresent()) {
-            store.get().drain(chosen, wanted);
+            store.get().drain(chosen, wanted, DrainOrder.NONE);
         } else {
             throw new IllegalArgumentException(node + " can drain only itself: call this with --url of " + chosen
                     + ", of a control node or of an ingest node");
@@ -122,7 +123,7 @@ public record ClusterPage(
 
     /// A node that was drained and stopped is forgotten by the members, but not by Postgres.
     private boolean isKnown(ClusterView seen, NodeId chosen) throws IOException {
-        return seen.find(chosen).isPresent() || store.isPresent() && store.get().drains().contains(chosen);
+        return seen.find(chosen).isPresent() || store.isPresent() && store.get().orders().containsKey(chosen);
     }
 
     private static void check(ClusterView seen, NodeId chosen) {

@@ -2,6 +2,7 @@ package io.openwit.control.gossip;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.model.DrainOrder;
 import io.openwit.model.Member;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Writes and reads what a member says about itself.
 ///
@@ -53,6 +55,10 @@ final class MemberCodec {
     private static final byte PLAN_DRAINING = 10;
     /// Once for each node in the plan.
     private static final byte PLAN_OVERLOADED = 11;
+    /// Once for each node that still drains after an `undrain`.
+    private static final byte PLAN_UNDRAINED = 12;
+    /// The time of the order for the node in the field before, which is [#PLAN_DRAINING] or [#PLAN_UNDRAINED].
+    private static final byte PLAN_ORDER_TIME = 13;
 
     private MemberCodec() {}
 
@@ -84,7 +90,13 @@ final class MemberCodec {
 
     private static void put(ByteBuffer out, RoutingPlan plan) {
         out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(plan.term()).putLong(plan.revision());
-        plan.draining().stream().map(NodeId::value).sorted().forEach(node -> put(out, PLAN_DRAINING, node));
+        Stream.concat(plan.draining().stream(), plan.orders().keySet().stream()).distinct().sorted().forEach(node -> {
+            DrainOrder order = plan.order(node).orElseThrow();
+            put(out, order.drains() ? PLAN_DRAINING : PLAN_UNDRAINED, node.value());
+            if (order.isTimed()) {
+                out.put(PLAN_ORDER_TIME).putShort((short) Long.BYTES).putLong(order.micros());
+            }
+        });
         plan.overloaded().stream().map(NodeId::value).sorted().forEach(node -> put(out, PLAN_OVERLOADED, node));
     }
 
@@ -123,6 +135,9 @@ final class MemberCodec {
         private long revision;
         private final Set<NodeId> draining = new HashSet<>();
         private final Set<NodeId> overloaded = new HashSet<>();
+        private final Map<NodeId, DrainOrder> orders = new HashMap<>();
+        /// The node that [#PLAN_ORDER_TIME] refers to.
+        private String ordered = "";
 
         Member read(ByteBuffer in) {
             int version = Short.toUnsignedInt(in.getShort());
@@ -132,7 +147,7 @@ final class MemberCodec {
                 in.get(value);
                 field(tag, value);
             }
-            RoutingPlan plan = new RoutingPlan(term, revision, draining, overloaded);
+            RoutingPlan plan = new RoutingPlan(term, revision, draining, overloaded, orders);
             return new Member(
                     new NodeId(node), epoch, roles, doors, state, capacity, waiting, plan, version, program);
         }
@@ -152,7 +167,15 @@ final class MemberCodec {
                     term = numbers.getLong();
                     revision = numbers.getLong();
                 }
-                case PLAN_DRAINING -> draining.add(new NodeId(new String(value, UTF_8)));
+                case PLAN_DRAINING -> {
+                    ordered = new String(value, UTF_8);
+                    draining.add(new NodeId(ordered));
+                }
+                case PLAN_UNDRAINED -> ordered = new String(value, UTF_8);
+                case PLAN_ORDER_TIME -> {
+                    NodeId of = new NodeId(ordered);
+                    orders.put(of, new DrainOrder(draining.contains(of), ByteBuffer.wrap(value).getLong()));
+                }
                 case PLAN_OVERLOADED -> overloaded.add(new NodeId(new String(value, UTF_8)));
                 default -> {
                     // A field of a later version.

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.model.DrainOrder;
 import io.openwit.model.Member;
 import io.openwit.model.MemberRole;
 import io.openwit.model.MemberState;
@@ -12,6 +13,8 @@ import io.openwit.model.RoutingPlan;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Random;
@@ -36,6 +39,21 @@ class MemberCodecTest {
             "00010100026e31020008000000000000000703000767617465776179030006696e6765737404001362756c6b3d31302e"
                     + "302e302e373a3530303531040012677270633d31302e302e302e373a3433313705000572656164790600040000005a07"
                     + "0005312e322e300800040000000c090010000000000000000300000000000000050a00026e320b00026e33";
+
+    @Test
+    void theLargestPlanKeepsTheTimesOfItsOrders() throws ProtocolException {
+        Map<NodeId, DrainOrder> orders = new HashMap<>();
+        for (int i = 0; i <= 40; i++) {
+            orders.put(new NodeId("%064d".formatted(i)), new DrainOrder(i != 7, 1_000 + i));
+        }
+        Set<NodeId> draining = new HashSet<>(orders.keySet());
+        draining.removeIf(node -> !orders.get(node).drains());
+        Member leader = new Member(
+                MEMBER.node(), 7, MEMBER.roles(), MEMBER.doors(), MEMBER.state(), 90, 0,
+                new RoutingPlan(3, 5, draining, Set.of(), orders), 1, "1.2.0");
+
+        assertThat(MemberCodec.decode(ByteBuffer.wrap(MemberCodec.encode(leader)))).isEqualTo(leader);
+    }
 
     @Test
     void theBytesOfVersionOneStayTheSame() throws ProtocolException {
