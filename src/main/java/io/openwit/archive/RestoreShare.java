@@ -39,12 +39,12 @@ public final class RestoreShare {
         return new RestoreShare(EndpointHistory.NONE, List.of(), true, _ -> {});
     }
 
-    /// The batches of one endpoint. If the node has never had several at a time, and no name is given, these are all.
+    /// The batches of one endpoint. Without a name, these are all batches if the node has never had several endpoints
+    /// at a time, or if the address is none of them.
     ///
     /// @param name of the endpoint whose place `address` takes
     /// @param warnings takes a line before the first batch is sent that another endpoint may have
-    /// @throws IllegalArgumentException it is unknown which of the node's endpoints is meant; the message says what to
-    ///     do
+    /// @throws IllegalArgumentException the node has had no endpoint of this name
     public static RestoreShare of(
             EndpointHistory history, Optional<String> name, FlightEndpoint address, Consumer<String> warnings) {
         List<Destination> known = history.endpoints();
@@ -56,7 +56,13 @@ public final class RestoreShare {
                     .orElseThrow(() -> notAmong(known, name.get()))
                     .endpoint());
         } else if (history.hadSeveral() && known.stream().noneMatch(endpoint -> endpoint.endpoint().isAt(address))) {
-            throw notAmong(known, address.toString());
+            known.stream().map(Destination::endpoint).filter(address::isAliasOf).forEach(own::add);
+            if (own.size() == 1) {
+                warnings.accept(address + " gets all batches, because it is none of the node's endpoints: "
+                        + shown(known) + ". If it takes the place of one of them, that stores rows twice: interrupt"
+                        + " this command, and write --endpoint NAME=" + address);
+                return all();
+            }
         }
         return new RestoreShare(history, own, name.isEmpty() && !history.hadSeveral(), warnings);
     }
@@ -67,9 +73,11 @@ public final class RestoreShare {
                     + " handoff.flight.endpoints with --assume-endpoints");
         }
         return new IllegalArgumentException(endpoint + " is none of the endpoints of this archive's node: "
-                + known.stream().map(Destination::toString).collect(Collectors.joining(", "))
-                + ". To send the batches of one of them, write --endpoint NAME=grpc://HOST:PORT. To send all batches"
-                + " to a new endpoint, add --all");
+                + shown(known));
+    }
+
+    private static String shown(List<Destination> endpoints) {
+        return endpoints.stream().map(Destination::toString).collect(Collectors.joining(", "));
     }
 
     private RestoreShare(

@@ -1,7 +1,11 @@
 package io.openwit.handoff;
 
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.UnknownHostException;
+import java.util.Collections;
+import java.util.List;
 
 /// The address of an Arrow Flight server: `grpc://host:9401`, `grpc+tcp://host:9401` or `host:9401`, and with TLS
 /// `grpc+tls://host:9401`.
@@ -30,6 +34,20 @@ public record FlightEndpoint(String host, int port, boolean tls) {
     /// Whether both name the same host and port, with or without TLS.
     public boolean isAt(FlightEndpoint other) {
         return port == other.port && host.equalsIgnoreCase(other.host);
+    }
+
+    /// Whether both lead to one server, also by different names. Resolves the names, so it may block.
+    public boolean isAliasOf(FlightEndpoint other) {
+        return port == other.port && !Collections.disjoint(addresses(), other.addresses());
+    }
+
+    /// Empty if the name has no address.
+    private List<InetAddress> addresses() {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            return List.of();
+        }
     }
 
     /// @throws IllegalArgumentException the text is no such address; the message says what is wrong

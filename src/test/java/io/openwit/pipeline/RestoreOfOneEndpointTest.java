@@ -67,17 +67,24 @@ class RestoreOfOneEndpointTest {
     }
 
     @Test
-    void anUnknownAddressGetsNothingUntilTheOperatorSaysWhatItIs() throws Exception {
+    void aNewAddressGetsEverythingUnlessItHasTheNameOfAnEndpoint() throws Exception {
         try (FakeStorage other = new FakeStorage(0)) {
-            Restored refused = restore(other, data, "--endpoint", url(other));
-            assertThat(refused.batches).isEmpty();
-            assertThat(refused.ended.code()).isEqualTo(2);
-            assertThat(refused.ended.errors()).contains("b=" + url(b), "--endpoint NAME=", "--all");
             assertThat(restore(other, data, "--endpoint", "c=" + url(other)).ended.code()).isEqualTo(2);
-
             assertThat(restore(other, data, "--endpoint", "b=" + url(other)).batches).isEqualTo(ofB);
-            assertThat(restore(other, data, "--endpoint", url(other), "--all").batches).hasSize(2 * TENANTS);
+
+            Restored everything = restore(other, data, "--endpoint", url(other));
+            assertThat(everything.batches).hasSize(2 * TENANTS);
+            assertThat(everything.ended.code()).isZero();
+            assertThat(everything.ended.errors()).contains("b=" + url(b), "--endpoint NAME=");
         }
+    }
+
+    @Test
+    void anEndpointIsRecognisedByAnotherNameOfItsHostAndGetsEverythingOnlyOnRequest() throws Exception {
+        String alias = url(b).replace("127.0.0.1", "localhost");
+
+        assertThat(restore(b, data, "--endpoint", alias).batches).isEqualTo(ofB);
+        assertThat(restore(b, data, "--endpoint", alias, "--all").batches).hasSize(2 * TENANTS);
     }
 
     @Test
