@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.openwit.flight.BatchLookup;
 import io.openwit.flight.SenderEpoch;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.Signal;
@@ -96,6 +97,11 @@ final class FlightConnection implements AutoCloseable {
     /// Prepares a call that tells the endpoint this node's epoch.
     ClientCall<SenderEpoch, byte[]> tell(CallOptions options) {
         return channel.newCall(SenderEpoch.METHOD, options);
+    }
+
+    /// Prepares a call that asks the endpoint which batches it lacks.
+    ClientCall<byte[], byte[]> lookUp(CallOptions options) {
+        return channel.newCall(BatchLookup.METHOD, options);
     }
 
     /// Gives the next stream a new connection. The present one may be dead, and TCP needs a quarter of an hour to

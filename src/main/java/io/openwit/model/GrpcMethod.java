@@ -54,7 +54,12 @@ public enum GrpcMethod {
             "storage_node.flight.bind_addr",
             "As for `DoPut`.",
             "The action `openwit.sender-epoch` announces the start of an ingest node. Storage then refuses batches of"
-                    + " its earlier starts.");
+                    + " its earlier starts."),
+    FIND_MISSING(
+            "openwit.storage.v1.Batches", "FindMissing",
+            "storage_node.flight.bind_addr",
+            "As for `DoPut`.",
+            "Tells an ingest node which of its batches storage lacks, so that the node can report lost rows.");
 
     private final String service;
     private final String method;

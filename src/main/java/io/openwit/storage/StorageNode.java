@@ -77,7 +77,7 @@ public final class StorageNode implements AutoCloseable {
             opened.push(lander);
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
-            FlightServers servers = new FlightServers(config, tokens, check, lander, shared, telemetry);
+            FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
             return new StorageNode(opened, store, copies, lander, sql, shared, servers, executor);
         } catch (SQLException e) {
             IOException failure = new IOException("the SQL engine of storage failed: " + e.getMessage(), e);

@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileDisk;
+import io.openwit.flight.BatchLookup;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.StorageInside;
+import io.openwit.handoff.StorageLookup;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
@@ -27,13 +29,17 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A storage node with its threads. The converter runs only on request, so that a test decides which rows are still in
@@ -151,6 +157,19 @@ public final class RunningStorage implements AutoCloseable {
                 compression,
                 Optional.empty(),
                 Optional.of(new StorageInside(node::connectInside, isOwnOrigin)));
+    }
+
+    /// Those of the batches that storage reports as missing to a sender without a token.
+    public Set<String> missing(LocalDate day, String... ids) throws IOException {
+        HandoffConfig sender = HandoffConfig.to(new FlightEndpoint("127.0.0.1", node.port(), false));
+        try (StorageLookup lookup = new StorageLookup(sender)) {
+            return lookup.ask(Stream.of(ids).map(id -> new BatchLookup.Wanted(BatchId.parse(id), day)).toList())
+                    .orElseThrow()
+                    .missing()
+                    .stream()
+                    .map(BatchId::toString)
+                    .collect(Collectors.toSet());
+        }
     }
 
     public RawPut put() {

@@ -1,5 +1,6 @@
 package io.openwit.storage.files;
 
+import io.openwit.disk.CheckedText;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;

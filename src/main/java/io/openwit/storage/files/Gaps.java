@@ -1,5 +1,6 @@
 package io.openwit.storage.files;
 
+import io.openwit.disk.CheckedText;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;

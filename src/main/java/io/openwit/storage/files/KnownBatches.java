@@ -4,6 +4,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Origin;
 import io.openwit.storage.files.BatchRanges.Run;
 import java.io.IOException;
+import java.time.LocalDate;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -101,6 +102,18 @@ public final class KnownBatches {
     /// Whether this storage has ever taken the batch, even if retention has dropped it since.
     public boolean hasTaken(BatchId name) throws IOException {
         return landed.containsKey(name) || filter.mayContain(name);
+    }
+
+    /// Makes [#hasTaken] true for batches whose rows have come from another ingest node. Postgres does not know
+    /// origins, so an ingest node asks for these batches by their ids. They are on disk when this returns.
+    public void addSecondCopies(Map<BatchId, LocalDate> days) throws IOException {
+        BatchFilter.Additions bits = filter.additions();
+        for (Map.Entry<BatchId, LocalDate> batch : days.entrySet()) {
+            BatchRanges one = new BatchRanges();
+            one.add(batch.getKey());
+            bits.add(one, batch.getValue());
+        }
+        bits.save();
     }
 
     /// Whether [#hasTaken] may have forgotten the batch, because all its neighbours were dropped too.

@@ -1,5 +1,6 @@
 package io.openwit.storage.files;
 
+import io.openwit.disk.CheckedText;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskError;
 import io.openwit.disk.DiskFile;
@@ -72,6 +73,16 @@ public final class Retention {
         return day.isBefore(firstKept) && !day.equals(LocalDate.EPOCH);
     }
 
+    /// Whether storage is meant to keep rows of this day. Unlike [#drops], it does not wait until the clock is trusted.
+    /// Thread-safe.
+    public boolean keeps(LocalDate day) {
+        return days == 0 || day.equals(LocalDate.EPOCH) || !(drops(day) || day.isBefore(firstDay(clocks.wallNanos())));
+    }
+
+    private LocalDate firstDay(long wall) {
+        return LocalDate.ofEpochDay(Math.floorDiv(wall, DAY_NANOS)).minusDays(days - 1L);
+    }
+
     /// Notes that the Parquet files of all dropped days before this one are deleted.
     public void deletedBefore(LocalDate day) {
         deletedBefore = day;
@@ -96,7 +107,7 @@ public final class Retention {
         if (days == 0 || monotonic - trustedSinceNanos < TRUST_NANOS) {
             return;
         }
-        LocalDate first = LocalDate.ofEpochDay(Math.floorDiv(wall, DAY_NANOS)).minusDays(days - 1L);
+        LocalDate first = firstDay(wall);
         if (!first.equals(firstKept)) {
             save(first);
             firstKept = first;

@@ -1,6 +1,7 @@
 package io.openwit.storage.files;
 
 import io.openwit.columnar.Schemas;
+import io.openwit.disk.CheckedText;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.model.BatchId;

@@ -1,11 +1,11 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.disk.Attempts.Advice;
+import io.openwit.disk.CheckedText;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
-import io.openwit.storage.files.CheckedText;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.ParquetFiles;

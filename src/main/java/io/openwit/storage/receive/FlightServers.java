@@ -6,6 +6,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.Store;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -41,19 +42,17 @@ public final class FlightServers {
     private final StorageConfig config;
     private final FlightService service;
     private final FlightService serviceInside;
+    private final LookupService lookup;
     private final String nameInside = InProcessServerBuilder.generateName();
     private @Nullable Server server;
     private @Nullable Server serverInside;
 
     /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
     public FlightServers(
-            StorageConfig config,
-            Optional<Predicate<String>> tokens,
-            BatchCheck check,
-            Lander lander,
-            SharedSenders shared,
-            Telemetry telemetry) {
-        this.config = config;
+            Store store, Optional<Predicate<String>> tokens, BatchCheck check, Lander lander, SharedSenders shared) {
+        config = store.config;
+        Telemetry telemetry = store.telemetry;
+        lookup = new LookupService(store.known, store.retention);
         service = new FlightService(config, tokens, AHEAD, check, lander, shared, telemetry);
         serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, lander, shared, telemetry);
     }
@@ -64,6 +63,7 @@ public final class FlightServers {
                 new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
                 .executor(executor)
                 .addService(service.definition())
+                .addService(service.definition(lookup))
                 .maxInboundMessageSize(config.maxBatchBytes() + MESSAGE_SLACK_BYTES)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxStreams())
@@ -83,6 +83,7 @@ public final class FlightServers {
         serverInside = InProcessServerBuilder.forName(nameInside)
                 .executor(executor)
                 .addService(serviceInside.definition())
+                .addService(serviceInside.definition(lookup))
                 .build()
                 .start();
     }

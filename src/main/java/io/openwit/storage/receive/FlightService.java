@@ -8,9 +8,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.openwit.flight.BatchLookup;
 import io.openwit.flight.FlightPut;
 import io.openwit.flight.PutMessage;
 import io.openwit.flight.SenderEpoch;
+import io.openwit.model.GrpcMethod;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.ServerTls;
@@ -74,6 +76,14 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
                 .addMethod(
                         SenderEpoch.METHOD,
                         new EpochService((call, headers) -> sender(call, headers).isPresent(), lander, shared))
+                .build();
+    }
+
+    /// The service that tells senders which batches storage lacks. It has the same callers.
+    ServerServiceDefinition definition(LookupService lookup) {
+        return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
+                .addMethod(BatchLookup.METHOD, (call, headers) ->
+                        sender(call, headers).isPresent() ? lookup.serve(call) : new ServerCall.Listener<>() {})
                 .build();
     }
 

@@ -258,16 +258,20 @@ public final class Lander implements Stepper, AutoCloseable {
     private void land(List<Waiting> group) {
         List<Verdict> verdicts = new ArrayList<>(group.size());
         List<Arrival> fresh = new ArrayList<>();
+        Map<BatchId, LocalDate> secondCopies = new HashMap<>();
         Set<BatchId> inGroup = new HashSet<>();
         Map<NodeId, Long> newSenders = new HashMap<>();
         for (Waiting waiting : group) {
             Verdict verdict = judge(waiting.arrival(), inGroup, newSenders);
             if (verdict instanceof Stored(Copy copy) && copy == Copy.FIRST) {
                 fresh.add(waiting.arrival());
+            } else if (verdict instanceof Stored(Copy copy) && copy == Copy.OTHER_NODE) {
+                secondCopies.put(waiting.arrival().metadata().id(), waiting.arrival().partition().day());
             }
             verdicts.add(verdict);
         }
-        Optional<NotNow> failure = store(fresh, newSenders);
+        Optional<NotNow> failure = store(fresh, secondCopies, newSenders);
+        lost.clearWhatIsBack();
         for (int i = 0; i < group.size(); i++) {
             boolean failed = failure.isPresent() && verdicts.get(i) instanceof Stored;
             Verdict verdict = failed ? failure.get() : verdicts.get(i);
@@ -330,7 +334,8 @@ public final class Lander implements Stepper, AutoCloseable {
     }
 
     /// Writes and forces the batches. After that they are known and visible to queries.
-    private Optional<NotNow> store(List<Arrival> fresh, Map<NodeId, Long> newSenders) {
+    private Optional<NotNow> store(
+            List<Arrival> fresh, Map<BatchId, LocalDate> secondCopies, Map<NodeId, Long> newSenders) {
         if (poisoned()) {
             return landings.poison().map(NotNow::new);
         }
@@ -342,13 +347,17 @@ public final class Lander implements Stepper, AutoCloseable {
                 landings.store(fresh);
                 telemetry.alarms().clear(Alarm.STORAGE_WRITE_FAILED);
             }
+            if (!secondCopies.isEmpty()) {
+                known.addSecondCopies(secondCopies);
+                telemetry.alarms().clear(Alarm.STORAGE_WRITE_FAILED);
+            }
             return Optional.empty();
         } catch (IOException e) {
             return landings.poison().map(NotNow::new).or(() -> Optional.of(cannotWrite(e)));
         }
     }
 
-    /// Used when none of the group is on disk and a later group can still succeed.
+    /// Used when the group must be sent again and a later group can still succeed.
     private NotNow cannotWrite(IOException e) {
         return refuse(
                 "storage cannot write " + directory + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());

@@ -54,7 +54,6 @@ final class LostBatches {
             return;
         }
         try {
-            clearWhatIsBack();
             if (missing.size() < MAX_REMEMBERED
                     && !hasTaken(settled, origin)
                     && !isDropped(settled, origin)
@@ -62,23 +61,34 @@ final class LostBatches {
                 telemetry.alarms().raise(Alarm.STORAGE_SET_BACK, settled.toString(), "batch " + settled
                         + " was acknowledged but is missing, and earlier batches may be missing too; if this storage"
                         + " was restored from an older copy, send the days since then again with"
-                        + " `openwit archive restore`");
+                        + " `openwit archive restore`; storage-rows-lost on each ingest node has the command");
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "cannot check whether batch {0} is stored: {1}", new Object[] {
-                settled, e.getMessage()
-            });
+            cannotCheck(settled, e);
         }
     }
 
-    private void clearWhatIsBack() throws IOException {
+    /// Ends the alarm for the batches that storage has taken since. Called after each group of batches.
+    void clearWhatIsBack() {
+        if (missing.isEmpty() || !known.remembersAll()) {
+            return;
+        }
         for (Iterator<Map.Entry<BatchId, Optional<BatchId>>> each = missing.entrySet().iterator(); each.hasNext();) {
             Map.Entry<BatchId, Optional<BatchId>> batch = each.next();
-            if (hasTaken(batch.getKey(), batch.getValue())) {
-                each.remove();
-                telemetry.alarms().clear(Alarm.STORAGE_SET_BACK, batch.getKey().toString());
+            try {
+                if (hasTaken(batch.getKey(), batch.getValue())) {
+                    each.remove();
+                    telemetry.alarms().clear(Alarm.STORAGE_SET_BACK, batch.getKey().toString());
+                }
+            } catch (IOException e) {
+                cannotCheck(batch.getKey(), e);
+                return;
             }
         }
+    }
+
+    private static void cannotCheck(BatchId batch, IOException e) {
+        LOG.log(Level.WARNING, "cannot check whether batch {0} is stored: {1}", new Object[] {batch, e.getMessage()});
     }
 
     private boolean hasTaken(BatchId id, Optional<BatchId> origin) throws IOException {

@@ -3,6 +3,7 @@ package io.openwit.storage.receive;
 import static io.openwit.storage.StorageNodeTest.id;
 import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.model.Signal;
 import io.openwit.storage.RawPut;
@@ -13,6 +14,8 @@ import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +62,24 @@ class LostBatchesTest {
     }
 
     @Test
+    void aSenderIsToldWhichBatchesAreMissingUnlessTheirDayIsNotKept() throws Exception {
+        try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir).withRetention(36_500))) {
+            put(storage, 1, 0);
+
+            assertThat(storage.missing(LocalDate.of(2026, 1, 1), id(1), id(2))).containsExactly(id(2));
+            assertThat(storage.missing(LocalDate.of(1900, 1, 1), id(2))).isEmpty();
+        }
+    }
+
+    @Test
+    void aSenderWithoutATokenIsNotToldWhichBatchesAreMissing() throws Exception {
+        try (RunningStorage storage =
+                new RunningStorage(RunningStorage.config(dir), Optional.of("secret"::equals), RunningStorage.CLOCKS)) {
+            assertThatThrownBy(() -> storage.missing(LocalDate.EPOCH, id(1))).hasMessageContaining("UNAUTHENTICATED");
+        }
+    }
+
+    @Test
     void batchesThatRetentionMayHaveDroppedRaiseNoAlarm() throws Exception {
         try (RunningStorage storage = RunningStorage.start(withRetention(dir))) {
             put(storage, 1, 0);
@@ -99,6 +120,7 @@ class LostBatchesTest {
 
             put(storage, 2, 0);
             put(storage, 3, 0);
+            assertThat(storage.telemetry.alarms().standing()).isEmpty();
             put(storage, 6, 5);
             assertThat(storage.telemetry.alarms().standing()).isEmpty();
         }

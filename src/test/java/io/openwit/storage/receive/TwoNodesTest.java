@@ -33,6 +33,7 @@ import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -160,6 +161,8 @@ class TwoNodesTest {
             storage.convertAll();
         }
         try (RunningStorage storage = RunningStorage.start(config)) {
+            assertThat(storage.missing(LocalDate.EPOCH, id("n1", 1), id("n2", 1), id("n2", 2)))
+                    .containsExactly(id("n2", 2));
             put(storage, after(1, metadata("n2", 2, ROWS, 0)), ROWS, "b");
             assertThat(storage.telemetry.alarms().standing()).isEmpty();
 

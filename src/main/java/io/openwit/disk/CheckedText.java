@@ -1,10 +1,7 @@
-package io.openwit.storage.files;
+package io.openwit.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.disk.DamagedFileException;
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -16,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
 
-/// The format of storage's small text files:
+/// The format of small text files:
 ///
 /// ```
 /// openwit senders 2     the kind of file, and its version
@@ -47,7 +44,7 @@ public final class CheckedText {
     /// @return empty if there is no such file
     /// @throws DamagedFileException the file has changed since it was written
     /// @throws IOException the file cannot be read, or comes from a later release
-    static <T> Optional<T> read(Disk disk, Path file, String kind, Function<List<String>, T> parser)
+    public static <T> Optional<T> read(Disk disk, Path file, String kind, Function<List<String>, T> parser)
             throws IOException {
         byte[] bytes;
         try (DiskFile in = disk.openForReading(file)) {
