@@ -97,6 +97,13 @@ public record AdminApi(
         /// @throws IllegalArgumentException no such node is known, or this node cannot do it; the message says why
         /// @throws IOException Postgres cannot be reached, or a disk failed; nothing has changed
         void drain(String node, boolean wanted) throws IOException;
+
+        /// The `days` and `bytes` of a node's archive.
+        ///
+        /// @param node its name, or blank for the node that is asked
+        /// @throws IllegalArgumentException this node cannot know that archive; the message says why
+        /// @throws IOException Postgres cannot be reached, or a disk failed
+        Map<String, @Nullable Object> archive(String node) throws IOException;
     }
 
     /// The dead letters of one kind.

@@ -130,6 +130,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             case LETTERS, LETTER, REDRIVE, SET_ASIDE -> letters(entry, request, response, callback);
             case KAFKA -> kafka(request, response, callback);
             case SCHEMAS -> schemas(request, response, callback);
+            case ARCHIVE -> archive(request, response, callback);
             case CLUSTER, DRAIN, UNDRAIN -> cluster(entry, request, response, callback);
         }
     }
@@ -276,6 +277,14 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
                     path == AdminPath.DRAIN,
                     String.valueOf(request.getConnectionMetaData().getRemoteSocketAddress()));
             ClusterPaths.serve(path, api.cluster(), node, viewer.get(), isOfWebPage, audit, response, callback);
+        }
+    }
+
+    private void archive(Request request, Response response, Callback callback) throws IOException {
+        Optional<Viewer> viewer = viewer(request, response, callback);
+        if (viewer.isPresent()) {
+            String node = Request.extractQueryParameters(request).getValue("node");
+            ClusterPaths.archive(api.cluster(), node == null ? "" : node, viewer.get(), response, callback);
         }
     }
 

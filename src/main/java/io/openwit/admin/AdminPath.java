@@ -99,6 +99,13 @@ public enum AdminPath {
             "Any tenant, or an operator.",
             "",
             "200 with the members. A node that belongs to no cluster lists itself."),
+    ARCHIVE(
+            "GET", "/api/cluster/archive",
+            "The size of a node's archive, which stays on the node after a drain.",
+            "An operator.",
+            "`node`: the name of a node with the same Postgres; the node that is asked by default.",
+            "200 with `days` and `bytes`. 400 if this node cannot know that archive. 403 for a tenant's token. 503 if"
+                    + " Postgres or the disk fails."),
     DRAIN(
             "POST", "/api/cluster/drain",
             "Stops giving a node new work. Does not wait until the node is empty.",

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.archive.ArchiveStream.Key;
 import io.openwit.disk.Disk;
+import io.openwit.disk.DiskFile;
 import io.openwit.model.BatchId;
 import io.openwit.model.NodeId;
 import io.openwit.wal.PositionFile;
@@ -77,6 +78,11 @@ public final class ArchiveReader {
         return dir;
     }
 
+    /// Whether the directory exists. A node creates it only if it archives.
+    public boolean exists() {
+        return disk.exists(dir);
+    }
+
     /// The days in the archive, oldest first.
     public List<LocalDate> days() throws IOException {
         List<LocalDate> days = new ArrayList<>();
@@ -87,6 +93,26 @@ public final class ArchiveReader {
             }
         }
         return days;
+    }
+
+    /// The size of all files in the archive. Reads no catalogue.
+    public long bytes() throws IOException {
+        return exists() ? bytesOf(dir) : 0;
+    }
+
+    private long bytesOf(Path path) throws IOException {
+        if (disk.isDirectory(path)) {
+            long bytes = 0;
+            for (String name : disk.list(path)) {
+                bytes += bytesOf(path.resolve(name));
+            }
+            return bytes;
+        }
+        try (DiskFile file = disk.openForReading(path)) {
+            return file.size();
+        } catch (NoSuchFileException _) {
+            return 0; // merged or deleted in the meantime
+        }
     }
 
     /// Lists the files that contain selected batches, one day at a time. Each file comes with all of its batches.

@@ -1,9 +1,11 @@
 package io.openwit.cli;
 
 import io.openwit.admin.client.AdminClient;
+import io.openwit.model.MemberRole;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,8 @@ import picocli.CommandLine.Parameters;
         name = "drain",
         description = {
             "Empties a node: it takes no new work, and hands off what it has. Returns when the node may be stopped.",
-            "The node goes on draining if this command is interrupted, and also after a restart, until `undrain`."
+            "The node goes on draining if this command is interrupted, and also after a restart, until `undrain`.",
+            "The archive and the dead letters stay on the node's volume."
         })
 class DrainCommand extends AdminCommand {
     private static final long LOOK_MILLIS = 500;
@@ -55,7 +58,8 @@ class DrainCommand extends AdminCommand {
                         + " when it starts", ExitCode.DONE);
             }
             if (drains() && state.equals("drained")) {
-                return say(out, name + " is empty and may be stopped", ExitCode.DONE);
+                out.println(name + " is empty and may be stopped");
+                return say(out, leftBehind(admin, name, member), ExitCode.DONE);
             }
             if (!drains() && !isDraining) {
                 return say(out, name + " takes work again", ExitCode.DONE);
@@ -82,6 +86,22 @@ class DrainCommand extends AdminCommand {
                 }
             }
         }
+    }
+
+    /// What a drain does not move.
+    private static String leftBehind(AdminClient admin, String name, Map<?, ?> member) throws InterruptedException {
+        if (!(member.get("roles") instanceof List<?> roles && roles.contains(MemberRole.INGEST.label()))) {
+            return "Its dead letters stay on the node, and deleting its volume deletes them.";
+        }
+        String size;
+        try {
+            Map<String, @Nullable Object> archive = admin.get(ClusterCommand.PATH + "/archive?node=" + name);
+            size = "days: " + archive.get("days") + ", bytes: " + archive.get("bytes");
+        } catch (CommandException e) {
+            size = "`openwit archive ls` shows its size, which is not known here: " + e.getMessage();
+        }
+        return "Its archive (" + size + ") and its dead letters stay on the node. Deleting its volume deletes the"
+                + " dead letters, and the only second copy of the archived rows.";
     }
 
     private static Map<?, ?> member(Map<String, @Nullable Object> page, String name) {

@@ -12,6 +12,7 @@ import java.sql.Types;
 import java.time.LocalDate;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The Postgres tables that list the contents of a node's archive. Thread-safe.
@@ -157,6 +158,29 @@ public final class ArchiveTables {
                 delete.setString(1, node.value());
                 delete.setArray(2, kept);
                 delete.executeUpdate();
+            }
+        });
+    }
+
+    /// @return empty if Postgres knows no file of the node's archive
+    /// @throws IOException Postgres cannot be reached, or failed
+    public Optional<ArchiveExtent> extent() throws IOException {
+        return database.ask(connection -> {
+            try (PreparedStatement select = connection.prepareStatement("""
+                    select count(distinct day), min(day), max(day), sum(rows)::bigint, sum(bytes)::bigint
+                    from openwit_archive_files where node = ? having count(*) > 0""")) {
+                select.setString(1, node.value());
+                try (ResultSet row = select.executeQuery()) {
+                    if (!row.next()) {
+                        return Optional.empty();
+                    }
+                    return Optional.of(new ArchiveExtent(
+                            row.getLong(1),
+                            row.getObject(2, LocalDate.class),
+                            row.getObject(3, LocalDate.class),
+                            row.getLong(4),
+                            row.getLong(5)));
+                }
             }
         });
     }

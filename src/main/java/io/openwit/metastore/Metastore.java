@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// If the node is started again elsewhere, only the latest start writes. This one stops and raises
 /// `postgres-refuses-node`.
 ///
-/// Owned by the thread that steps it, except for [#replacedBy], [#askedNanos] and [#awaitFirstAttempt].
+/// Owned by the thread that steps it, except for [#replacedBy], [#askedNanos], [#awaitFirstAttempt] and
+/// [#hasPositionsToTell].
 public final class Metastore implements Stepper {
     /// How many batches one transaction writes at most.
     public static final int BATCHES_PER_TRANSACTION = 2_000;
@@ -71,6 +72,9 @@ public final class Metastore implements Stepper {
     private final List<BatchRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
     private final Map<String, Long> lastSampled = new HashMap<>();
+
+    /// The positions that Postgres has, by follower; null while it does not take writes.
+    private volatile @Nullable Map<String, Long> toldPositions;
 
     /// The failed batches that Postgres knows; null if they are unknown.
     private @Nullable List<FailedBatch> toldFailed;
@@ -158,6 +162,14 @@ public final class Metastore implements Stepper {
     /// @return false if the attempt is still running after `limit`
     public boolean awaitFirstAttempt(Duration limit) throws InterruptedException {
         return firstAttempt.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// Whether Postgres takes writes, and has yet to hear that a follower has moved. If the node's disk were deleted
+    /// now, the last batches would count as not stored.
+    public boolean hasPositionsToTell() {
+        Map<String, Long> inPostgres = toldPositions;
+        return inPostgres != null && replaced == null && watched.stream()
+                .anyMatch(each -> inPostgres.getOrDefault(each.follower(), 0L) < each.position().getAsLong());
     }
 
     @Override
@@ -328,6 +340,7 @@ public final class Metastore implements Stepper {
         failures = 0;
         telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
         samples.clear();
+        toldPositions = Map.copyOf(lastSampled);
         for (BatchRow batch : pending) {
             telemetry.followed(NAME, batch.id(), batch.arrivalNanos());
         }
@@ -359,6 +372,7 @@ public final class Metastore implements Stepper {
 
     private void failed(String detail) {
         known = null;
+        toldPositions = null;
         retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
         telemetry.alarms().raise(Alarm.POSTGRES_UNREACHABLE,
                 detail + "; the node still accepts batches, and adds them to Postgres later");

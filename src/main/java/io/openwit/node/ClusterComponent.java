@@ -1,7 +1,9 @@
 package io.openwit.node;
 
 import io.openwit.admin.AdminApi;
+import io.openwit.admin.api.ArchiveSizes;
 import io.openwit.admin.api.ClusterPage;
+import io.openwit.archive.ArchiveReader;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
@@ -9,12 +11,15 @@ import io.openwit.cluster.SecondNode;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.control.ControlStore;
+import io.openwit.disk.FileDisk;
+import io.openwit.metastore.ArchiveTables;
 import io.openwit.model.ClusterView;
 import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -34,6 +39,9 @@ final class ClusterComponent {
 
     /// What the nodes with the same Postgres share. Set by [#follow].
     private Optional<ControlStore> store = Optional.empty();
+
+    /// The index of each node's archive, if the nodes share a Postgres. Set by [#follow].
+    private Optional<Function<NodeId, ArchiveTables>> archives = Optional.empty();
 
     private volatile Runnable wakeControl = () -> {};
     private volatile Predicate<NodeId> outOfReach = _ -> false;
@@ -89,6 +97,7 @@ final class ClusterComponent {
     void follow(Optional<MetadataComponent> postgres) {
         if (gossip.isPresent() && GossipRules.sharesPostgres(wiring.config())) {
             store = postgres.map(MetadataComponent::control);
+            archives = postgres.map(shared -> node -> shared.archive(node, 0));
         }
         drain.onChange(_ -> {
             state.publishReadiness();
@@ -123,9 +132,11 @@ final class ClusterComponent {
 
     /// The page for the admin port. Call this after [#follow].
     AdminApi.Cluster page() {
+        NodeId self = wiring.get(ConfigKeys.NODE_ID_KEY);
+        ArchiveReader own = new ArchiveReader(new FileDisk(), wiring.directory().resolve("archive"));
         return new ClusterPage(
-                wiring.get(ConfigKeys.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
-                () -> wakeControl.run());
+                self, view, node -> outOfReach.test(node), drain, store, () -> wakeControl.run(),
+                new ArchiveSizes(self, own, archives));
     }
 
     /// Tells the clients and the other members that this process is about to stop.

@@ -242,6 +242,15 @@ final class HandoffComponent {
         return letters;
     }
 
+    /// Takes an endpoint, the way to it, and the follower that sends its batches.
+    interface EndpointVisitor {
+        void visit(Destination to, HandoffConfig config, Follower follower);
+    }
+
+    void forEachEndpoint(EndpointVisitor visitor) {
+        senders.forEach(sender -> visitor.visit(sender.to, config(sender.to), sender.follower));
+    }
+
     List<Follower> followers() {
         return senders.stream().map(Sender::follower).toList();
     }

@@ -74,6 +74,7 @@ final class IngestComponent {
     private final HandoffComponent handoff;
     private final @Nullable Archive archive;
     private final Metastore metastore;
+    private final LossComponent losses;
     private final List<Follower> followers;
     private final BulkServer bulk;
 
@@ -177,7 +178,9 @@ final class IngestComponent {
             archive = null;
             wal.followers().release("archive");
         }
-        metastore = metastore(follower("metastore", false), hadWal);
+        Follower toPostgres = follower("metastore", false);
+        metastore = metastore(toPostgres, hadWal);
+        losses = new LossComponent(wiring, disk, node, hadWal, handoff, toPostgres, metadata);
         bulk = new BulkServer(
                 BulkServerConfig.of(wiring.get(ConfigKeys.INGEST_BIND), wiring.get(ConfigKeys.INGEST_PORT))
                         .withTls(wiring.tls().door(ConfigKeys.INGEST_TLS)),
@@ -222,6 +225,7 @@ final class IngestComponent {
                             wiring.telemetry()));
         }
         loops.start("metastore", metastore);
+        losses.start();
         // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
         if (wiring.get(ConfigKeys.POSTGRES).isPresent() && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
             LOG.warning("the node starts although Postgres has not confirmed its epoch yet");
@@ -301,9 +305,9 @@ final class IngestComponent {
         wiring.loops().stop("successor", wiring.stopTimeout());
     }
 
-    /// Whether no batch waits for the writer or for a follower.
+    /// Whether no batch waits for the writer or for a follower, and Postgres knows that.
     boolean isEmpty() {
-        return node.waiting() == 0 && lagBytes() == 0;
+        return node.waiting() == 0 && lagBytes() == 0 && !metastore.hasPositionsToTell();
     }
 
     /// Bytes of the WAL that the slowest follower has not processed yet.
@@ -338,6 +342,7 @@ final class IngestComponent {
     /// threads and seals the WAL.
     void stop() throws IOException {
         node.stopAdmission();
+        losses.beginStop();
         // Storage and Postgres refuse a process that was replaced, so its followers never catch up.
         if (hasReplaced && !node.fencing().hasEnded()) {
             awaitFollowers();
@@ -357,8 +362,9 @@ final class IngestComponent {
             archive.close();
         }
         node.close();
-        // Stopped last, because it does not use the WAL and need not delay its end.
+        // Stopped last, because they do not use the WAL's files and need not delay its end.
         loops.stop("archive-index", limit);
+        losses.awaitStop(limit);
     }
 
     private void awaitFollowers() {

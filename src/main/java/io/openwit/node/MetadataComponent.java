@@ -5,11 +5,13 @@ import io.openwit.config.ConfigKeys;
 import io.openwit.control.ControlStore;
 import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.BatchFinder;
+import io.openwit.metastore.BatchHistory;
 import io.openwit.metastore.BatchTables;
 import io.openwit.metastore.ControlTables;
 import io.openwit.metastore.EmbeddedPostgresServer;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.MetastoreConfigException;
+import io.openwit.metastore.NodeBatches;
 import io.openwit.metastore.StartQueries;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
@@ -152,9 +154,14 @@ public final class MetadataComponent {
         return batches;
     }
 
-    /// @param epoch of the node's current start
+    /// @param epoch of the node's current start; 0 if the caller only reads
     ArchiveTables archive(NodeId node, long epoch) {
         return new ArchiveTables(database, node, epoch);
+    }
+
+    /// @param epoch of the node's current start
+    BatchHistory history(NodeId node, long epoch) {
+        return new NodeBatches(database, node, epoch);
     }
 
     void stop() throws IOException {

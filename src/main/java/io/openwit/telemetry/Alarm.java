@@ -202,7 +202,8 @@ public enum Alarm {
             "log-set-back",
             "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"
                     + " copy.",
-            "Check whether storage has the later batches. They are lost otherwise."),
+            "If storage lacks later batches, `wal-rows-lost` or `storage-rows-lost` counts their rows. A restart"
+                    + " ends this alarm."),
     LOOP(
             "loop-",
             "THREAD",
@@ -302,11 +303,19 @@ public enum Alarm {
             "storage-retention-failed",
             "Storage drops no old days, because it cannot save the first day to keep.",
             "Free room in `DATA_DIR/storage`, or correct its permissions."),
+    STORAGE_ROWS_LOST(
+            "storage-rows-lost",
+            "An endpoint lacks rows that it had acknowledged to this ingest node, usually because its storage started"
+                    + " with an empty or older disk. The alarm gives their number, tenants and times of arrival, and"
+                    + " survives restarts.",
+            "Run the `archive restore` command that the alarm names. The alarm ends when the rows are back. To accept"
+                    + " the loss, delete the file in `DATA_DIR/losses` that it names."),
     STORAGE_SET_BACK(
             "storage-set-back",
             "Storage lacks batches that it has acknowledged, because it was restored from an older copy or started"
                     + " empty.",
-            "Send the days since then again with `./openwit archive restore`."),
+            "Act as `storage-rows-lost` on each ingest node says. This alarm ends when the batches are back, and at a"
+                    + " restart of storage."),
     STORAGE_SLOW(
             "storage-slow",
             "With `per_stream`, storage has not ended a stream for 5 minutes, although the connection is alive.",
@@ -360,6 +369,14 @@ public enum Alarm {
             "wal-poisoned",
             "A write or a force of the WAL has failed. The node acknowledges nothing more, and ends with exit code 3.",
             "Repair the disk, and start the node again."),
+    WAL_ROWS_LOST(
+            "wal-rows-lost",
+            "Acknowledged rows never reached storage, because this ingest node started with an empty or older disk. The"
+                    + " alarm gives their number, tenants and times of arrival, and survives restarts. It says"
+                    + " \"up to\" if storage has not confirmed the number.",
+            "If the earlier disk can be read, run the `wal replay` command that the alarm names. The alarm ends when"
+                    + " OpenWit's storage has the rows. To accept the loss, or with a third-party endpoint, delete"
+                    + " `DATA_DIR/losses/wal.missing`."),
     WAL_SEGMENT_MISSING(
             "wal-segment-missing",
             "Another program has deleted a segment of the WAL.",

@@ -162,6 +162,11 @@ public final class Follower {
         return Math.max(0, segments.durable() - passed(advanced));
     }
 
+    /// The position before which this follower has nothing left to do, forced or not. Thread-safe.
+    public long doneBytes() {
+        return passed(advanced);
+    }
+
     /// If the WAL runs out of room and only this follower is in the way: the position that it must pass to free a
     /// segment. Otherwise 0. Thread-safe.
     public long heldUpTo() {

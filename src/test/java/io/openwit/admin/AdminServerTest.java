@@ -121,6 +121,11 @@ class AdminServerTest {
     /// Has a single node, `n1`.
     private record PlayedCluster(Set<String> drained) implements AdminApi.Cluster {
         @Override
+        public Map<String, Object> archive(String node) {
+            return Map.of("days", 1, "bytes", 2);
+        }
+
+        @Override
         public Map<String, Object> page() {
             return Map.of("drained", List.copyOf(drained));
         }

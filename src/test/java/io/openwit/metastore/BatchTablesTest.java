@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -328,6 +330,30 @@ class BatchTablesTest {
 
     private static BatchId id(long sequence) {
         return new BatchId(NODE, 0x5e0f93aa, 1, sequence);
+    }
+
+    @Test
+    void thePagesOfANodeHaveEachOfItsBatchesOnceExceptDeadLetters() throws Exception {
+        int batches = BatchHistory.PAGE_BATCHES + 2;
+        List<BatchRow> rows = LongStream.rangeClosed(1, batches).mapToObj(n -> row(n, n, n + 1)).toList();
+        known = tables.write(known, batches + 1, rows, List.of(new PositionSample("handoff", 3, 0)));
+        tables.writeFailed(known, null, List.of(new FailedBatch(id(7), "storage", "refused", ARRIVAL)));
+        BatchHistory history = new NodeBatches(database, NODE, 1);
+
+        BatchHistory.Page first = history.before(BatchHistory.Cursor.END);
+        BatchHistory.Page last = history.before(first.next().orElseThrow());
+
+        List<BatchHistory.Listed> all = Stream.concat(first.batches().stream(), last.batches().stream()).toList();
+        assertThat(all.stream().map(BatchHistory.Listed::id).distinct()).hasSize(batches - 1).doesNotContain(id(7));
+        assertThat(all).hasSize(batches - 1).allMatch(batch -> batch.rows() == 1997);
+        assertThat(last.next()).isEmpty();
+        assertThat(all).filteredOn(history.logs().orElseThrow()::isStored).hasSize(2);
+        assertThat(new NodeBatches(database, NODE, 2).logs()).isEmpty();
+
+        BatchHistory.Page ofOther =
+                new NodeBatches(database, new NodeId("n2"), 1).before(BatchHistory.Cursor.after(ARRIVAL));
+        assertThat(ofOther.batches()).isEmpty();
+        assertThat(ofOther.next()).isEqualTo(first.next());
     }
 
     private static BatchRow row(long sequence, long position, long end) {

@@ -74,7 +74,8 @@ class ControlNodeTest {
     private void undrainAfterTheDeathOf(NodeProcess control, RunningNode node, RunningNode gateway) throws Exception {
         assertThat(command(control, tenantToken, "drain", "n1").errors()).contains("admin.token_file");
         assertThat(command(control, OPERATOR, "undrain", "n2").errors()).contains("no node n2 is known here");
-        assertThat(command(control, OPERATOR, "drain", "n1").out()).contains("n1 is empty and may be stopped");
+        assertThat(command(control, OPERATOR, "drain", "n1").out())
+                .contains("n1 is empty and may be stopped", "Its archive (days: ");
         await().atMost(LIMIT).until(() -> gateway.admin("/health/ready").contains(ALARM));
 
         control.kill();

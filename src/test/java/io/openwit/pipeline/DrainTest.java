@@ -48,7 +48,7 @@ class DrainTest {
 
             Ended drain = command(control, "drain", "n1");
             assertThat(drain.code()).as(drain.errors()).isZero();
-            assertThat(drain.out()).contains("n1 is empty and may be stopped");
+            assertThat(drain.out()).contains("n1 is empty and may be stopped", "Its archive (days: ", "dead letters");
             assertThat(command(control, "cluster").out())
                     .containsPattern("n1 +gateway,ingest,storage,control.* drained ");
             HttpResponse<?> refused = post(node, 10);

@@ -41,7 +41,8 @@ public record ClusterPage(
         Predicate<NodeId> outOfReach,
         Drain drain,
         Optional<ControlStore> store,
-        Runnable wake)
+        Runnable wake,
+        ArchiveSizes archives)
         implements
             AdminApi.Cluster {
     @Override
@@ -106,7 +107,7 @@ public record ClusterPage(
     @Override
     public void drain(String name, boolean wanted) throws IOException {
         ClusterView seen = view.get();
-        NodeId chosen = name.isBlank() ? node : new NodeId(name.strip());
+        NodeId chosen = named(name);
         if (wanted || !isKnown(seen, chosen)) {
             check(seen, chosen);
         }
@@ -119,6 +120,15 @@ public record ClusterPage(
                     + ", of a control node or of an ingest node");
         }
         wake.run();
+    }
+
+    @Override
+    public Map<String, @Nullable Object> archive(String name) throws IOException {
+        return archives.of(named(name));
+    }
+
+    private NodeId named(String name) {
+        return name.isBlank() ? node : new NodeId(name.strip());
     }
 
     /// A node that was drained and stopped is forgotten by the members, but not by Postgres.

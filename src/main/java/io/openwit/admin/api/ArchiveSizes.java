@@ -1,0 +1,39 @@
+package io.openwit.admin.api;
+
+import io.openwit.archive.ArchiveReader;
+import io.openwit.metastore.ArchiveExtent;
+import io.openwit.metastore.ArchiveTables;
+import io.openwit.model.NodeId;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// How much the archive of a node holds, for the admin address. Thread-safe.
+///
+/// @param node this node
+/// @param own the archive of this node
+/// @param others the index of another node's archive; empty if this node shares no Postgres
+public record ArchiveSizes(NodeId node, ArchiveReader own, Optional<Function<NodeId, ArchiveTables>> others) {
+    /// @throws IllegalArgumentException this node cannot know the archive of that one
+    Map<String, @Nullable Object> of(NodeId chosen) throws IOException {
+        if (chosen.equals(node)) {
+            return page(chosen, own.exists() ? own.days().size() : 0, own.bytes());
+        }
+        Optional<ArchiveExtent> extent = others
+                .orElseThrow(() -> new IllegalArgumentException(node + " knows only its own archive"))
+                .apply(chosen)
+                .extent();
+        return page(chosen, extent.map(ArchiveExtent::days).orElse(0L), extent.map(ArchiveExtent::bytes).orElse(0L));
+    }
+
+    private static Map<String, @Nullable Object> page(NodeId chosen, long days, long bytes) {
+        Map<String, @Nullable Object> page = new LinkedHashMap<>();
+        page.put("node", chosen.value());
+        page.put("days", days);
+        page.put("bytes", bytes);
+        return page;
+    }
+}

@@ -1,0 +1,88 @@
+package io.openwit.loss;
+
+import io.openwit.handoff.Destination;
+import io.openwit.loss.Tally.Copy;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The words of the alarms: what is missing, and the command that brings it back.
+///
+/// @param lostArchive see [WatchedNode.Start#lostArchive]
+/// @param isArchiving whether the archive is switched on
+record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchiving) {
+    private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
+
+    /// @param isPartial see [Loss#isPartial]
+    String of(String subject, Tally tally, boolean isPartial) {
+        return (subject.equals(Loss.WAL) ? neverStored(tally) : lostByStorage(destination(subject), tally))
+                + (isPartial ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
+    }
+
+    /// For a count that is not finished.
+    String early(Tally tally) {
+        return "storage " + (tally.isCertain() ? "lacks" : "may lack") + " " + tally.rows()
+                + " or more acknowledged rows of this node (" + tally.details() + "); the node is still counting, and"
+                + " then names the command that brings them back";
+    }
+
+    /// For a loss of which Postgres lists no missing batch, but has forgotten some.
+    static String forgotten(Loss loss) {
+        return "acknowledged rows that arrived from " + loss.from() + " to " + loss.to() + " or earlier were missing in"
+                + " storage; " + FORGOTTEN + ", so the node cannot tell whether they are back";
+    }
+
+    private String neverStored(Tally tally) {
+        String options = destinations().stream().map(this::option).collect(Collectors.joining(" "));
+        return (tally.isCertain() ? "" : "up to ") + tally.rows() + " acknowledged rows never reached storage, because"
+                + " this node started with an empty or older disk (" + tally.details() + ")"
+                + (tally.isCertain() ? "" : "; storage has not confirmed the number")
+                + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options
+                + "`; otherwise nothing can bring them back"
+                + (isArchiving ? "; " + archiveOfEarlierDisk() : "");
+    }
+
+    private String archiveOfEarlierDisk() {
+        return lostArchive
+                .map(held -> "the archive went with that disk: " + held)
+                .orElse("the archive of all batches that this disk lacks went with that disk");
+    }
+
+    private String lostByStorage(Destination to, Tally tally) {
+        StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + tally.rows()
+                + " rows that it had acknowledged to this node, probably because it started with an empty or older"
+                + " disk (" + tally.details() + ")");
+        String from = " --from " + tally.from() + "`";
+        if (tally.rows(Copy.THIS_ARCHIVE) > 0) {
+            text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
+                    + node.directory() + " --endpoint " + to.endpoint() + from);
+        }
+        if (tally.rows(Copy.EARLIER_DISK) > 0) {
+            text.append("; only an earlier disk of this node has archived " + share(tally, Copy.EARLIER_DISK)
+                    + ": if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + from
+                    + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk());
+        }
+        if (tally.rows(Copy.NOWHERE) > 0) {
+            text.append("; only a backup of storage can bring " + share(tally, Copy.NOWHERE) + " back, because the"
+                    + " archive " + (isArchiving ? "has deleted their days" : "is switched off"));
+        }
+        return text.toString();
+    }
+
+    private static String share(Tally tally, Copy copy) {
+        return tally.rows(copy) == tally.rows() ? "them" : tally.rows(copy) + " of them";
+    }
+
+    /// Names one of several endpoints, because an earlier disk may know it by another address.
+    private String option(Destination to) {
+        return "--endpoint " + (destinations().size() == 1 ? to.endpoint() : to);
+    }
+
+    private Destination destination(String follower) {
+        return destinations().stream().filter(to -> to.follower().equals(follower)).findFirst().orElseThrow();
+    }
+
+    private List<Destination> destinations() {
+        return node.endpoints().stream().map(WatchedEndpoint::to).toList();
+    }
+}

@@ -1,0 +1,77 @@
+package io.openwit.node;
+
+import io.openwit.archive.ArchiveReader;
+import io.openwit.config.ConfigKeys;
+import io.openwit.disk.Disk;
+import io.openwit.handoff.StorageLookup;
+import io.openwit.ingest.IngestNode;
+import io.openwit.loss.LossWatch;
+import io.openwit.loss.OwnArchive;
+import io.openwit.loss.WatchedEndpoint;
+import io.openwit.loss.WatchedNode;
+import io.openwit.metastore.FailedBatch;
+import io.openwit.wal.Follower;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The watch for lost rows, with its thread and a connection to each endpoint.
+final class LossComponent {
+    private static final String LOOP = "loss-watch";
+
+    private final Wiring wiring;
+    private final List<StorageLookup> lookups = new ArrayList<>();
+    private final LossWatch watch;
+
+    /// Call this before the handoff and the index of the archive start.
+    ///
+    /// @param metastore the follower that writes to Postgres
+    LossComponent(
+            Wiring wiring,
+            Disk disk,
+            IngestNode node,
+            boolean hadWal,
+            HandoffComponent handoff,
+            Follower metastore,
+            MetadataComponent metadata)
+            throws IOException {
+        this.wiring = wiring;
+        List<WatchedEndpoint> endpoints = new ArrayList<>();
+        handoff.forEachEndpoint((to, config, follower) -> {
+            StorageLookup lookup = new StorageLookup(config);
+            lookups.add(lookup);
+            endpoints.add(new WatchedEndpoint(to, follower::doneBytes, lookup::ask));
+        });
+        OwnArchive archive = new OwnArchive(
+                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ConfigKeys.ARCHIVE_ENABLED));
+        WatchedNode.Start start = hadWal
+                ? WatchedNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
+                : WatchedNode.Start.withoutWal(node.epoch(), archive, metadata.archive(node.node(), node.epoch()));
+        WatchedNode watched = new WatchedNode(
+                wiring.directory().path().toAbsolutePath(),
+                start,
+                endpoints,
+                () -> node.wal().durable().bytes(),
+                metastore::doneBytes,
+                () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),
+                archive);
+        watch = new LossWatch(
+                watched, metadata.history(node.node(), node.epoch()), disk, wiring.clocks(),
+                wiring.telemetry().alarms());
+    }
+
+    void start() {
+        wiring.loops().start(LOOP, watch);
+    }
+
+    /// Lets the watch end its work. Does not wait for its thread, which may be waiting for Postgres.
+    void beginStop() {
+        watch.stop();
+        lookups.forEach(StorageLookup::close);
+    }
+
+    void awaitStop(Duration limit) {
+        wiring.loops().stop(LOOP, limit);
+    }
+}
