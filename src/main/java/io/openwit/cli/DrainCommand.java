@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Empties a node: it takes no new work, and hands off what it has. Returns when the node may be stopped.",
             "The node goes on draining if this command is interrupted, and also after a restart, until `undrain`.",
-            "The archive and the dead letters stay on the node's volume."
+            "The archive and the dead letters stay on the node's volume.",
+            "Leave an ingest node running for 5 minutes, so that clients' retries of its rows are recognised."
         })
 class DrainCommand extends AdminCommand {
     private static final long LOOK_MILLIS = 500;
