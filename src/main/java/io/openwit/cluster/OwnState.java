@@ -9,8 +9,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/// The state of this process as a member: starting, ready, draining or leaving, how much work waits, and how full it is.
-/// The components register here when they have started. Thread-safe.
+/// The state of this process as a member: starting, ready, draining or leaving, how much work waits, and how full it
+/// is. The components register here when they have started. Thread-safe.
 public final class OwnState {
     private final Drain drain;
     private final List<IntSupplier> queues = new CopyOnWriteArrayList<>();

@@ -16,7 +16,7 @@ import java.time.Duration;
 /// @param maxOpenBatches most open batches of one worker; beyond it, the least recently used batch is closed
 /// @param maxOpenBytes most OTLP bytes in the open batches of one worker; beyond it, the least recently used one is
 ///     closed
-/// @param sendAttempts how often a batch is offered to its node before its requests are answered with *Unavailable*
+/// @param sendAttempts how often the delivery of a batch may fail before its requests are *Unavailable*
 /// @param sendBackoff average pause before the second attempt; it doubles with each further attempt
 /// @param tokenHeader name of a header that may contain the token instead of `Authorization: Bearer`:
 ///     `security.authentication.token_header`
