@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 ///     schema message is left out; `header.signal()` and `header.schemaVersion()` identify it. Between the gateway and
 ///     storage, the rows are opened only to drop duplicates. Read the buffer through [ByteBuffer#duplicate], because
 ///     other threads and the header may share it
-/// @param storedElsewhere the rows that another ingest node has recognised ([Recogniser]). The node that takes the batch
-///     counts them as duplicates
+/// @param storedElsewhere the rows that another ingest node has recognised ([Recogniser]). The node that takes the
+///     batch counts them as duplicates
 public record Batch(BatchHeader header, ByteBuffer rows, RowMask storedElsewhere) {
     /// A batch of which no other ingest node is known to have a row.
     public Batch(BatchHeader header, ByteBuffer rows) {
