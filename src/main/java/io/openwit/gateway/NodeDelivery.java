@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -132,7 +131,7 @@ final class NodeDelivery {
             }
             Optional<Route> next = attempts.next(routes.get());
             if (next.filter(attempts::hasFailed).isPresent()) {
-                LockSupport.parkNanos(this, jitter.around(backoff.pauseNanos(pauses++)));
+                clocks.pause(jitter.around(backoff.pauseNanos(pauses++)));
                 next = attempts.next(routes.get());
             }
             if (next.isEmpty()) {

@@ -1,5 +1,7 @@
 package io.openwit.model;
 
+import java.util.concurrent.locks.LockSupport;
+
 /// The wall clock and the monotonic clock. They are passed in so that a simulation can replace them. Thread-safe.
 public interface Clocks {
     /// Nanoseconds since 1970-01-01T00:00:00Z. May jump forwards and backwards.
@@ -7,4 +9,9 @@ public interface Clocks {
 
     /// Nanoseconds since an arbitrary moment. Never decreases. Only differences have a meaning.
     long monotonicNanos();
+
+    /// Blocks the calling thread for this long by the monotonic clock. May return earlier.
+    default void pause(long nanos) {
+        LockSupport.parkNanos(this, nanos);
+    }
 }

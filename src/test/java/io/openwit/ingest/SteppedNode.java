@@ -75,6 +75,11 @@ public final class SteppedNode implements AutoCloseable {
         return node.keeper().step();
     }
 
+    /// The node itself, for everything that needs no thread.
+    public IngestNode node() {
+        return node;
+    }
+
     public Wal wal() {
         return node.wal();
     }

@@ -11,13 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.parquet.format.RowGroup;
 
-/// Reads the bodies of log records from a Parquet file on any disk.
+/// Reads the bodies of log records, or another column of texts, from a Parquet file on any disk.
 public final class StoredBodies {
     private StoredBodies() {}
 
     public static List<String> read(Disk disk, Path file) throws IOException {
-        Leaf body = ParquetSchema.of(Signal.LOGS).leaves().stream()
-                .filter(leaf -> leaf.path().equals(List.of("body")))
+        return read(disk, file, Signal.LOGS, "body");
+    }
+
+    /// Reads a column that has a text in each row.
+    public static List<String> read(Disk disk, Path file, Signal signal, String column) throws IOException {
+        Leaf body = ParquetSchema.of(signal).leaves().stream()
+                .filter(leaf -> leaf.path().equals(List.of(column)))
                 .findFirst()
                 .orElseThrow();
         List<String> bodies = new ArrayList<>();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.source.kafka.CommitRun;
 import java.io.IOException;
-import java.lang.classfile.ClassTransform;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.nio.file.Path;
@@ -29,10 +28,8 @@ class EarlyCommitTest {
     @Test
     void anEarlyCommitIsSeen() throws ReflectiveOperationException {
         ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.Offsets");
-        ClassTransform early = ClassTransform.transformingMethodBodies(
-                method -> method.methodName().equalsString("next"),
-                MutantsTest.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long).lreturn()));
-        ClassLoader loader = new MutantLoader(getClass().getClassLoader(), "io.openwit.source.kafka.Offsets", early);
+        ClassLoader loader = MutantLoader.changing("source.kafka.Offsets", "next",
+                MutantLoader.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long).lreturn()));
 
         Object violation = loader.loadClass(CommitRun.class.getName())
                 .getMethod("violation", Path.class, long.class)

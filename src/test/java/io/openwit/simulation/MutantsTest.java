@@ -1,14 +1,13 @@
 package io.openwit.simulation;
 
+import static io.openwit.simulation.MutantLoader.instead;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.guards.Effort;
 import io.openwit.simulation.LyingDisk.Lie;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
-import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeTransform;
-import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
@@ -17,8 +16,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// Runs the simulation on a WAL with a deliberate mistake. The simulation must detect each mistake; otherwise it
@@ -41,22 +38,7 @@ class MutantsTest {
 
     /// @param where the class name below `io.openwit`
     private static Mutant inClass(String where, String method, CodeTransform change) {
-        return firstSeed -> {
-            AtomicBoolean applied = new AtomicBoolean();
-            ClassTransform transform = ClassTransform.transformingMethodBodies(
-                    model -> named(model, method, applied), change);
-            List<String> found =
-                    search(new MutantLoader(MutantsTest.class.getClassLoader(), "io.openwit." + where, transform),
-                            firstSeed, SEEDS);
-            assertThat(applied).as("%s has a method %s", where, method).isTrue();
-            return found;
-        };
-    }
-
-    private static boolean named(MethodModel model, String method, AtomicBoolean applied) {
-        boolean same = model.methodName().equalsString(method);
-        applied.compareAndSet(false, same);
-        return same;
+        return firstSeed -> search(MutantLoader.changing(where, method, change), firstSeed, SEEDS);
     }
 
     /// Runs the simulation in another class loader. Its classes have the same names but are different classes.
@@ -70,21 +52,6 @@ class MutantsTest {
         none.setAccessible(true);
         search.setAccessible(true);
         return (List<String>) search.invoke(null, firstSeed, seeds, none.get(null));
-    }
-
-    /// Replaces the whole body of a method.
-    static CodeTransform instead(Consumer<CodeBuilder> body) {
-        return CodeTransform.ofStateful(() -> new CodeTransform() {
-            private boolean written;
-
-            @Override
-            public void accept(CodeBuilder code, CodeElement element) {
-                if (!written) {
-                    written = true;
-                    body.accept(code);
-                }
-            }
-        });
     }
 
     private int killed;

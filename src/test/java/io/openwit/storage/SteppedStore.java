@@ -107,8 +107,11 @@ public final class SteppedStore {
     }
 
     public Snapshot snapshot(NeededTimes times, Visible visible) throws QueryFailedException {
-        return Snapshot.take(
-                store, copies, Map.of(Signal.LOGS, times), visible, store.clocks.monotonicNanos() + (1L << 50));
+        return snapshot(Signal.LOGS, times, visible);
+    }
+
+    public Snapshot snapshot(Signal signal, NeededTimes times, Visible visible) throws QueryFailedException {
+        return Snapshot.take(store, copies, Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50));
     }
 
     public List<String> bodies(Snapshot snapshot) throws IOException {

@@ -1,0 +1,211 @@
+package io.openwit.simulation.cluster;
+
+import io.openwit.bulk.ObservedHealth;
+import io.openwit.cluster.ClusterRoutes;
+import io.openwit.model.Batch;
+import io.openwit.model.BatchConsumer;
+import io.openwit.model.BatchHeader;
+import io.openwit.model.FingerprintKey;
+import io.openwit.model.NodeId;
+import io.openwit.model.Outcome;
+import io.openwit.model.RowMask;
+import io.openwit.simulation.cluster.History.Sending;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/// The link from a gateway to one ingest node, in place of `BulkClient` and `BulkServer`. A cut link loses its messages
+/// without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
+final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
+    /// The gateway gives up a stream after this time without an answer. Source: docs/cluster.md, "What happens when".
+    private static final Duration HANGS_AFTER = Duration.ofSeconds(3);
+
+    private static final Outcome NO_ANSWER = new Outcome.Unavailable("the ingest node does not answer");
+
+    private final NodeId from;
+    private final SimulatedProcess gateway;
+    private final Machine to;
+    private final BulkLinks all;
+    private final Surroundings around;
+    private final Timeline timeline;
+    private final ObservedHealth health;
+
+    /// The process to which a stream is open.
+    private Optional<RunningIngest> peer = Optional.empty();
+
+    /// One for each call in flight; it ends the call without an answer.
+    private final List<Runnable> inFlight = new ArrayList<>();
+
+    private boolean wasConnected;
+    private boolean isClosed;
+
+    BulkLink(NodeId from, SimulatedProcess gateway, Machine to, BulkLinks all, Surroundings around) {
+        this.from = from;
+        this.gateway = gateway;
+        this.to = to;
+        this.all = all;
+        this.around = around;
+        timeline = around.timeline();
+        health = new ObservedHealth(gateway);
+        connect();
+    }
+
+    /// Opens a stream if there is none.
+    void connect() {
+        if (peer.isPresent() || isClosed) {
+            return;
+        }
+        if (!to.process().runs() || !isUp()) {
+            health.failed();
+            return;
+        }
+        RunningIngest node = to.ingest().orElseThrow();
+        peer = Optional.of(node);
+        wasConnected = true;
+        node.process().atEnd(() -> gateway.after(latency(), () -> {
+            if (peer.equals(Optional.of(node))) {
+                abandon("the connection was reset");
+            }
+        }));
+    }
+
+    /// Whether the node would answer at this moment, and the gateway has no reason to doubt that.
+    boolean works() {
+        return peer.isPresent() && peer.get().process().runs() && isUp() && !isFailing();
+    }
+
+    /// A standalone member calls its own ingest node, which never counts as failing.
+    private boolean isDirect() {
+        return from.equals(to.name());
+    }
+
+    private boolean isUp() {
+        return around.areLinked(from, to.name());
+    }
+
+    @Override
+    public BatchConsumer consumer() {
+        return this;
+    }
+
+    @Override
+    public Outcome consume(Batch batch) {
+        if (gateway.hasEnded()) {
+            return NO_ANSWER;
+        }
+        Sending sending = all.sending(batch, to.name());
+        // The gateway reuses the memory of the batch.
+        ByteBuffer rows = ByteBuffer.allocate(batch.rows().remaining()).put(batch.rows().duplicate()).flip();
+        Batch sent = new Batch(batch.header().copy(), rows.order(batch.rows().order()), batch.storedElsewhere());
+        CompletableFuture<Outcome> answer = new CompletableFuture<>();
+        call((node, back) -> node.append(sent, sending, back), answer, NO_ANSWER);
+        Outcome outcome = gateway.turns().await(answer, NO_ANSWER);
+        switch (outcome) {
+            case Outcome.Accepted _, Outcome.Rejected _ -> health.answered();
+            case Outcome.Throttled _ -> {
+                all.failed(batch);
+                around.history().count(History.BATCH_REFUSED);
+            }
+            case Outcome.Unavailable _ -> {
+                all.failed(batch);
+                health.failed();
+            }
+        }
+        return outcome;
+    }
+
+    @Override
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        all.asked(header);
+        Answer answer = new Answer();
+        call((node, back) -> node.ask(header, back), answer, Optional.empty());
+        return answer;
+    }
+
+    /// The answer to a question. A task that waits for it gives up its turn.
+    private final class Answer extends CompletableFuture<Optional<RowMask>> {
+        @Override
+        public Optional<RowMask> get(long timeout, TimeUnit unit) throws TimeoutException {
+            CompletableFuture<Boolean> over = new CompletableFuture<>();
+            var _ = thenRun(() -> over.complete(true));
+            gateway.after(Duration.ofNanos(Math.max(0, unit.toNanos(timeout))), () -> over.complete(true));
+            gateway.turns().await(over, true);
+            if (!isDone()) {
+                all.missed(to.name());
+                throw new TimeoutException();
+            }
+            return resultNow();
+        }
+    }
+
+    /// @param none the answer if the stream ends first
+    private <T> void call(BiConsumer<RunningIngest, Consumer<T>> request, CompletableFuture<T> answer, T none) {
+        Runnable giveUp = () -> {
+            all.missed(to.name());
+            answer.complete(none);
+        };
+        if (peer.isEmpty() || gateway.hasEnded()) {
+            giveUp.run();
+            return;
+        }
+        RunningIngest node = peer.get();
+        inFlight.add(giveUp);
+        transmit(from, to.name(), node.process(), () -> request.accept(node, value -> reply(() -> {
+            inFlight.remove(giveUp);
+            answer.complete(value);
+        })));
+        gateway.after(HANGS_AFTER, () -> {
+            if (!answer.isDone() && !isDirect()) {
+                health.hangs();
+                abandon("the node hangs");
+            }
+        });
+    }
+
+    private void reply(Runnable arrival) {
+        transmit(to.name(), from, gateway, arrival);
+    }
+
+    private void transmit(NodeId sender, NodeId receiver, SimulatedProcess ofReceiver, Runnable arrival) {
+        timeline.after(latency(), () -> {
+            if (around.carries(sender, receiver)) {
+                ofReceiver.run(arrival);
+            }
+        });
+    }
+
+    private Duration latency() {
+        return isDirect() ? Duration.ZERO : timeline.millis(1, 15);
+    }
+
+    @Override
+    public boolean isFailing() {
+        return !isDirect() && health.isFailing(peer.isPresent());
+    }
+
+    @Override
+    public Optional<FingerprintKey> fingerprintKey() {
+        return wasConnected ? Optional.of(RunningIngest.KEY) : Optional.empty();
+    }
+
+    @Override
+    public void abandon(String why) {
+        peer = Optional.empty();
+        inFlight.forEach(Runnable::run);
+        inFlight.clear();
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        abandon("the link is closed");
+    }
+}

@@ -1,0 +1,110 @@
+package io.openwit.simulation.cluster;
+
+import io.openwit.cluster.ClusterRoutes;
+import io.openwit.config.HostPort;
+import io.openwit.control.Routing;
+import io.openwit.control.Routing.Fitness;
+import io.openwit.model.Batch;
+import io.openwit.model.BatchHeader;
+import io.openwit.model.BatchId;
+import io.openwit.model.ClusterView;
+import io.openwit.model.ClusterView.Sighting;
+import io.openwit.model.NodeId;
+import io.openwit.model.RoutingPlan;
+import io.openwit.model.TenantId;
+import io.openwit.simulation.cluster.History.Sending;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/// The links of one gateway to the ingest nodes. It also notes for the [History] what this gateway could know when it
+/// sent a batch. It takes that from the links and from gossip, never from the gateway or its routes.
+final class BulkLinks implements ClusterRoutes.Connector {
+    private final NodeId name;
+    private final SimulatedProcess process;
+    private final Supplier<ClusterView> view;
+    private final Surroundings around;
+    private final Timeline timeline;
+    private final Map<NodeId, BulkLink> links = new TreeMap<>();
+
+    /// The nodes that were out of reach at the last tick.
+    private Set<NodeId> outOfReach = Set.of();
+
+    private final Map<NodeId, Long> lastOutOfReach = new HashMap<>();
+    private final Map<BatchId, Long> firstQuestion = new HashMap<>();
+    private final Map<TenantId, Long> lastFailure = new HashMap<>();
+    private Map<NodeId, Fitness> fitness = Map.of();
+    private long lastChange;
+
+    BulkLinks(NodeId name, SimulatedProcess process, Supplier<ClusterView> view, Surroundings around) {
+        this.name = name;
+        this.process = process;
+        this.view = view;
+        this.around = around;
+        timeline = around.timeline();
+        lastChange = timeline.now();
+    }
+
+    @Override
+    public BulkLink open(HostPort address, NodeId expected) {
+        BulkLink link = new BulkLink(name, process, around.machines().get(expected), this, around);
+        links.put(expected, link);
+        return link;
+    }
+
+    /// Connects again where that is possible. Call this right before each step of the routes.
+    void tick() {
+        links.values().forEach(BulkLink::connect);
+        ClusterView seen = view.get();
+        outOfReach.forEach(this::missed);
+        outOfReach = outOfReach(seen);
+        Set<NodeId> failing = new TreeSet<>(links.keySet());
+        failing.removeIf(node -> !links.get(node).isFailing());
+        Map<NodeId, Fitness> now = Routing.fitness(seen, RoutingPlan.NONE, failing);
+        if (!now.equals(fitness)) {
+            fitness = now;
+            lastChange = timeline.now();
+        }
+    }
+
+    private Set<NodeId> outOfReach(ClusterView seen) {
+        Set<NodeId> nodes = new TreeSet<>();
+        for (NodeId node : around.machines().keySet()) {
+            boolean isHeard = seen.find(node).filter(Sighting::alive).isPresent();
+            if (!isHeard || !links.containsKey(node) || !links.get(node).works()) {
+                nodes.add(node);
+            }
+        }
+        return nodes;
+    }
+
+    /// Notes that a node was out of reach until this moment.
+    void missed(NodeId node) {
+        lastOutOfReach.put(node, timeline.now());
+    }
+
+    void asked(BatchHeader about) {
+        firstQuestion.putIfAbsent(about.origin().orElseThrow(), timeline.now());
+    }
+
+    void failed(Batch batch) {
+        lastFailure.put(batch.header().tenant(), timeline.now());
+    }
+
+    Sending sending(Batch batch, NodeId to) {
+        BatchId origin = batch.header().origin().orElseThrow();
+        long begun = firstQuestion.containsKey(origin) ? firstQuestion.remove(origin) : timeline.now();
+        Set<NodeId> missed = outOfReach(view.get());
+        missed.addAll(outOfReach);
+        lastOutOfReach.forEach((node, nanos) -> {
+            if (nanos >= begun) {
+                missed.add(node);
+            }
+        });
+        long disturbed = Math.max(lastChange, lastFailure.getOrDefault(batch.header().tenant(), 0L));
+        return new Sending(origin, Row.of(batch), to, begun, missed, timeline.now() - disturbed);
+    }
+}

@@ -1,0 +1,114 @@
+package io.openwit.simulation.cluster;
+
+import static io.openwit.simulation.MutantLoader.changing;
+import static io.openwit.simulation.MutantLoader.instead;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.cluster.StandaloneRoutes;
+import io.openwit.gateway.Routes;
+import io.openwit.guards.Effort;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Takes one protection out of the cluster at a time. The simulation must find each of these mistakes.
+@ExtendWith(Quiet.class)
+class ClusterMutantsTest {
+    /// A short run of three standalone members, one of whose disks fills up. If a mistake survives it, the search goes
+    /// on with the following seeds.
+    private static final long FIRST_SEED = 24;
+
+    /// A mistake counts as undetected after this many seeds.
+    private static final int SEEDS = 40;
+
+    private static final CodeTransform RETURN_FALSE = instead(code -> code.iconst_0().ireturn());
+    private static final CodeTransform RETURN_ARGUMENT = instead(code -> code.aload(1).areturn());
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void findsStandaloneMembersThatKeepTheRowsTheyReceive() throws ReflectiveOperationException {
+        ClassDesc own = described(StandaloneRoutes.Own.class);
+
+        assertFinds(Oracle.TWICE, changing("cluster.StandaloneRoutes", "current", instead(code -> code
+                .aload(0).getfield(described(StandaloneRoutes.class), "own", own)
+                .invokestatic(described(OwnNodeOnly.class), "routes", MethodTypeDesc.of(described(Routes.class), own))
+                .areturn())));
+    }
+
+    /// Called by the changed [StandaloneRoutes].
+    public static final class OwnNodeOnly {
+        private OwnNodeOnly() {}
+
+        public static Routes routes(StandaloneRoutes.Own own) {
+            return Routes.lone(own.node().value(), own.connection().consumer());
+        }
+    }
+
+    @Test
+    void findsRequestsThatAreNotRecognisedForEachResource() throws ReflectiveOperationException {
+        assertFinds(Oracle.TWICE, changing("gateway.Reading", "hasSections", RETURN_FALSE));
+    }
+
+    @Test
+    void findsGatewaysThatDoNotAskTheFormerOwner() throws ReflectiveOperationException {
+        assertFinds(Oracle.TWICE, changing("cluster.FormerOwners", "withAnswers", RETURN_ARGUMENT));
+    }
+
+    @Test
+    void findsANodeWithoutRoomThatDoesNotCountAsFull() throws ReflectiveOperationException {
+        assertFinds(ClusterRun.STILL_USED,
+                changing("wal.Wal", "usedShare", instead(code -> code.dconst_0().dreturn())));
+    }
+
+    @Test
+    void findsARefusedBatchThatGoesToNoOtherNode() throws ReflectiveOperationException {
+        // Each refusal counts as late, and a late refusal is the last one.
+        assertFinds(ClusterRun.REFUSED, changing("gateway.DeliveryAttempts", "refused", (code, element) -> {
+            if (element instanceof FieldInstruction field
+                    && field.opcode() == Opcode.PUTFIELD
+                    && field.name().equalsString("isLate")) {
+                code.pop().iconst_1();
+            }
+            code.with(element);
+        }));
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void findsStorageThatIgnoresOrigins() throws ReflectiveOperationException {
+        assertFinds(Oracle.TWICE, changing("storage.files.KnownBatches", "hasWholeCopy", RETURN_FALSE));
+    }
+
+    @Test
+    @Tag(Effort.NIGHTLY)
+    void findsEqualEventsThatAreDroppedAsRetries() throws ReflectiveOperationException {
+        assertFinds(Oracle.LOST, changing("gateway.RequestIdentity", "inheritedOrNew", RETURN_ARGUMENT));
+    }
+
+    private static ClassDesc described(Class<?> type) {
+        return ClassDesc.of(type.getName());
+    }
+
+    /// Runs the simulation in the loader of a mutant. Its classes have the same names but are different classes.
+    private void assertFinds(String kind, ClassLoader mutant) throws ReflectiveOperationException {
+        Method find = mutant.loadClass(ClusterRun.class.getName())
+                .getDeclaredMethod("find", String.class, long.class, int.class, Path.class);
+        find.setAccessible(true);
+
+        Optional<?> found = (Optional<?>) find.invoke(null, kind, FIRST_SEED, SEEDS, directory);
+
+        assertThat(found).as("a violation '%s' within %d seeds", kind, SEEDS).isPresent();
+        System.out.println("mutant found in " + found.orElseThrow().toString().lines().findFirst().orElseThrow());
+    }
+}

@@ -1,0 +1,178 @@
+package io.openwit.simulation.cluster;
+
+import io.openwit.config.Role;
+import io.openwit.model.NodeId;
+import io.openwit.simulation.cluster.Surroundings.Way;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// One run of a cluster that carries rows. The seed chooses the members, the requests, the faults and every delay.
+final class ClusterRun {
+    static final String REFUSED = "refused with one full node";
+    static final String STILL_USED = "a full node still gets batches";
+
+    /// Count of the runs in which one of three nodes has refused batches for room.
+    static final String ONE_FULL = "one of three nodes full";
+
+    /// The interval of the periodic work, as in `ClusterRoutes`.
+    private static final Duration TICK = Duration.ofMillis(250);
+
+    /// The interval while only a few retries are left. It saves most of the time that a run takes.
+    private static final Duration IDLE_TICK = Duration.ofSeconds(2);
+
+    /// After this time the gateways have stopped asking about the last change.
+    private static final Duration CALM = Duration.ofSeconds(320);
+
+    /// The most time that clients and handoffs may take when all faults have ended.
+    private static final Duration LONGEST_END = Duration.ofHours(1);
+
+    /// Each cluster begins with three ingest nodes.
+    private static final List<List<Role>> CLUSTERS = List.of(
+            List.of(Role.STANDALONE, Role.STANDALONE, Role.STANDALONE),
+            List.of(Role.INGEST, Role.INGEST, Role.INGEST, Role.GATEWAY, Role.GATEWAY),
+            List.of(Role.STANDALONE, Role.INGEST, Role.STANDALONE, Role.GATEWAY));
+
+    private final long seed;
+    private final Timeline timeline;
+    private final Surroundings around;
+    private final Clients clients;
+    private final Faults faults;
+    private final List<String> violations = new ArrayList<>();
+
+    /// @param trace every batch that was written, with its time
+    record Result(List<String> violations, Map<String, Integer> counts, List<History.Written> trace) {}
+
+    /// @param directory for a few small files
+    static Result of(long seed, Path directory) throws IOException {
+        return new ClusterRun(seed, Files.createTempDirectory(directory, "run")).run();
+    }
+
+    /// Runs seeds until one has a violation of a kind.
+    ///
+    /// @return the seed and the violation
+    static Optional<String> find(String kind, long firstSeed, int seeds, Path directory) throws IOException {
+        for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
+            for (String violation : of(seed, directory).violations) {
+                if (violation.startsWith(kind)) {
+                    return Optional.of("seed " + seed + ": " + violation);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private ClusterRun(long seed, Path directory) {
+        this.seed = seed;
+        timeline = new Timeline(seed);
+        around = new Surroundings(timeline, directory);
+        clients = new Clients(around);
+        faults = new Faults(around);
+    }
+
+    private Result run() {
+        try {
+            for (Role role : CLUSTERS.get(Math.floorMod(seed, CLUSTERS.size()))) {
+                var _ = new Machine(new NodeId("n" + (around.machines().size() + 1)), role, around);
+            }
+            pass(Duration.ofSeconds(5), TICK);
+            if (seed % 4 == 0) {
+                fillOneNode();
+            } else {
+                causeFaults();
+            }
+            finish();
+        } finally {
+            around.machines().values().forEach(machine -> machine.crash(false));
+            timeline.pass(Duration.ZERO);
+        }
+        return new Result(violations, around.history().counts, around.history().written);
+    }
+
+    /// One of the three ingest nodes runs out of room, and nothing else happens to the cluster.
+    private void fillOneNode() {
+        History history = around.history();
+        Machine full = around.machines().get(new NodeId("n" + (1 + timeline.random().nextInt(3))));
+        if (seed % 8 == 0) {
+            send(Duration.ofSeconds(4), false);
+            RunningIngest.fill(full.disk());
+            send(Machine.LONGEST_LAG.plusSeconds(2), false);
+            int untilKnown = history.countOf(History.BATCH_REFUSED);
+            send(Duration.ofSeconds(3), false);
+            if (history.countOf(History.BATCH_REFUSED) > untilKnown) {
+                violations.add(STILL_USED + ": " + full.name());
+            }
+        } else {
+            around.cut().add(new Way(full.name(), Surroundings.STORAGE));
+            send(Duration.ofSeconds(18), false);
+        }
+        if (history.countOf(History.BATCH_REFUSED) > 0) {
+            history.count(ONE_FULL);
+        }
+        if (history.countOf(History.REQUEST_REFUSED) > 0) {
+            violations.add(REFUSED + ": " + history.countOf(History.REQUEST_REFUSED) + " requests");
+        }
+        around.cut().clear();
+        full.disk().capacity(Long.MAX_VALUE);
+        send(Duration.ofSeconds(3), false);
+    }
+
+    /// Faults hit a cluster that has just started, and then one that has been calm for long. The first fault after the
+    /// calm is one that only a single gateway sees.
+    private void causeFaults() {
+        send(Duration.ofSeconds(14), true);
+        pass(Faults.LONGEST, TICK);
+        pass(CALM, IDLE_TICK);
+        send(Duration.ofSeconds(1), false);
+        faults.cutLinkOfGateway();
+        send(Duration.ofSeconds(6), false);
+        send(Duration.ofSeconds(6), true);
+        pass(Faults.LONGEST, TICK);
+    }
+
+    private void send(Duration time, boolean withFaults) {
+        clients.setBusy(true);
+        for (long ticks = time.dividedBy(TICK); ticks > 0; ticks--) {
+            if (!timeline.oneIn(4)) {
+                timeline.after(timeline.millis(0, TICK.toMillis()), clients::sendNew);
+            }
+            if (withFaults && timeline.oneIn(10)) {
+                timeline.after(timeline.millis(0, TICK.toMillis()), faults::causeOne);
+            }
+            pass(TICK, TICK);
+        }
+        clients.setBusy(false);
+    }
+
+    private void pass(Duration time, Duration tick) {
+        for (long ticks = time.dividedBy(tick); ticks > 0; ticks--) {
+            around.machines().values().forEach(Machine::tick);
+            around.storage().tick();
+            timeline.pass(tick);
+        }
+    }
+
+    private void finish() {
+        long end = timeline.now() + LONGEST_END.toNanos();
+        do {
+            pass(Duration.ofSeconds(10), IDLE_TICK);
+        } while (!isIdle() && timeline.now() < end);
+        if (!isIdle()) {
+            violations.add("clients or handoffs are still waiting " + LONGEST_END + " after the last fault");
+        }
+        around.storage().cutPower();
+        around.storage().start();
+        violations.addAll(new Oracle(around.history()).judge(around.storage().copies()));
+    }
+
+    private boolean isIdle() {
+        return clients.areDone() && around.machines().values().stream()
+                .flatMap(machine -> machine.ingest().stream())
+                .allMatch(ingest -> ingest.process().hasEnded() || ingest.isEmpty());
+    }
+}

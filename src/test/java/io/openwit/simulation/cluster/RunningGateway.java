@@ -1,0 +1,112 @@
+package io.openwit.simulation.cluster;
+
+import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.StandaloneRoutes;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.GatewayConfig;
+import io.openwit.gateway.PendingAnswer;
+import io.openwit.gateway.Rejects;
+import io.openwit.gateway.Routes;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.model.ClusterView;
+import io.openwit.model.Signal;
+import io.openwit.model.Stepper;
+import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.otlp.rules.RowRules;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// The real gateway of one process, with the routes that follow from its view of the cluster.
+final class RunningGateway {
+    private static final Duration BATCH_TIMEOUT = Duration.ofMillis(200);
+    private static final String DOOR = "http";
+
+    /// One worker, so that requests are read in the order of their arrival.
+    private static final GatewayConfig CONFIG = new GatewayConfig(
+            1_000, 1 << 20, BATCH_TIMEOUT, 32 << 20, 1_000, 1 << 20, 1, GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
+            GatewayConfig.DEFAULT_MAX_OPEN_BYTES, GatewayConfig.DEFAULT_SEND_ATTEMPTS,
+            GatewayConfig.DEFAULT_SEND_BACKOFF, GatewayConfig.DEFAULT_TOKEN_HEADER, ReaderLimits.DEFAULT);
+
+    private final SimulatedProcess process;
+    private final BulkLinks links;
+    private final Stepper routing;
+    private final BooleanSupplier hasRoutes;
+    private final Gateway gateway;
+    private boolean hasOpened;
+
+    RunningGateway(Machine machine, Supplier<ClusterView> view, Surroundings around) {
+        process = machine.process();
+        links = new BulkLinks(machine.name(), process, view, around);
+        Supplier<Routes> routes;
+        if (machine.hasIngest()) {
+            StandaloneRoutes.Own own = new StandaloneRoutes.Own(
+                    machine.name(), machine.door(), links.open(machine.door(), machine.name()), () -> false);
+            StandaloneRoutes ofMember = new StandaloneRoutes(own, links, view, process, process.telemetry());
+            routing = ofMember;
+            routes = ofMember::current;
+            hasRoutes = ofMember::hasTriedAll;
+        } else {
+            ClusterRoutes ofGateway = new ClusterRoutes(links, view, process, process.telemetry());
+            routing = ofGateway;
+            routes = ofGateway::current;
+            hasRoutes = () -> ofGateway.current() != null && ofGateway.key() != null;
+        }
+        gateway = new Gateway(
+                CONFIG,
+                null,
+                Map::of,
+                routes,
+                RunningIngest.KEY,
+                process,
+                () -> false,
+                (_, _) -> RowRules.NONE,
+                Rejects.COUNTED,
+                process.telemetry(),
+                process.turns(),
+                around.timeline().random());
+    }
+
+    SimulatedProcess process() {
+        return process;
+    }
+
+    /// Whether clients can connect.
+    boolean isOpen() {
+        return hasOpened && !process.hasEnded();
+    }
+
+    /// Passes a request to the gateway, as a door does.
+    PendingAnswer submit(Request request) {
+        try {
+            RequestBody body = gateway.newBody(request.tenant(), DOOR);
+            body.write(request.body(), 0, request.body().length);
+            Caller caller = new Caller(request.tenant(), "client", EnumSet.allOf(Signal.class));
+            PendingAnswer answer = gateway.submit(new ExportRequest(
+                    caller, request.signal(), Encoding.PROTOBUF, body, request.key().orElse(null), DOOR));
+            var _ = answer.outcome().thenRun(body::close);
+            process.after(Duration.ZERO, this::work);
+            process.after(BATCH_TIMEOUT.dividedBy(4), this::work);
+            return answer;
+        } catch (BodyRefusedException e) {
+            throw new AssertionError("the clients of the simulation cannot fill a gateway", e);
+        }
+    }
+
+    private void work() {
+        gateway.workers().getFirst().step();
+    }
+
+    void tick() {
+        links.tick();
+        routing.step();
+        hasOpened |= hasRoutes.getAsBoolean();
+        work();
+    }
+}
