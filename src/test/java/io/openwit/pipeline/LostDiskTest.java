@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.metastore.SharedPostgres;
+import io.openwit.storage.files.StorageCrashTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,6 +46,33 @@ class LostDiskTest {
                 runCommandOfAlarm(node, old);
             }
             assertThat(Sql.of(storage).number("select count(*) from logs")).isEqualTo(35);
+        }
+    }
+
+    @Test
+    void anOlderCopyOfADiskReportsOnlyTheBacklogThatItLacks() throws Exception {
+        Path data = directory.resolve("data");
+        Path copy = directory.resolve("copy");
+        Map<String, String> settings = settings(data);
+        settings.put("shutdown.timeout_ms", "1000");
+        try (NodeInJvm storage =
+                NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"))) {
+            settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+            storage.stop();
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                post(node, 0, 10);
+                node.stop();
+                StorageCrashTest.copyTree(data, copy);
+                node.startAgain();
+                post(node, 10, 25);
+                node.awaitDone("metastore", LIMIT);
+            }
+            storage.startAgain();
+            settings.put("node.data_dir", copy.toString());
+
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                awaitAlarm(node, "wal-rows-lost", "\"25 acknowledged rows never reached storage");
+            }
         }
     }
 
