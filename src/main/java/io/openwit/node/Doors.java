@@ -38,17 +38,20 @@ final class Doors {
     }
 
     private static String why(Exception e, HostPort address) {
-        BindException bind = bindException(e);
-        if (bind != null && String.valueOf(bind.getMessage()).contains("in use")) {
+        String reason = bindFailure(e);
+        if (reason != null && reason.contains("in use")) {
             return address + " is in use by another process: stop it, or choose another port (0 picks a free one)";
         }
-        return "cannot listen on " + address + ": " + (bind == null ? e.getMessage() : bind.getMessage());
+        return "cannot listen on " + address + ": " + (reason == null ? e.getMessage() : reason);
     }
 
-    private static @Nullable BindException bindException(Throwable thrown) {
+    /// Why the operating system has refused the address; null if something else has failed.
+    private static @Nullable String bindFailure(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof BindException bind) {
-                return bind;
+            String message = String.valueOf(cause.getMessage());
+            // The native transport of the gRPC servers throws no BindException, and names the system call instead.
+            if (cause instanceof BindException || message.startsWith("bind(..) failed")) {
+                return message;
             }
         }
         return null;

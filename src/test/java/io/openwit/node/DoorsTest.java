@@ -3,6 +3,8 @@ package io.openwit.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.process.CommandException;
@@ -47,6 +49,23 @@ class DoorsTest {
                     .isInstanceOf(CommandException.class)
                     .hasMessage("ingestion.http.port: 127.0.0.1:" + port
                             + " is in use by another process: stop it, or choose another port (0 picks a free one)");
+        }
+    }
+
+    @Test
+    void aPortInUseIsNamedForAGrpcServerToo() throws IOException {
+        try (ServerSocket taken = new ServerSocket()) {
+            taken.bind(new InetSocketAddress("127.0.0.1", 0));
+            int port = taken.getLocalPort();
+            Server server = NettyServerBuilder.forAddress(taken.getLocalSocketAddress()).build();
+
+            try {
+                assertThatThrownBy(() -> doors.open(
+                        "flight", ConfigKeys.STORAGE_BIND, "127.0.0.1", port, () -> server.start().getPort()))
+                        .hasMessageContaining("127.0.0.1:" + port + " is in use by another process");
+            } finally {
+                server.shutdownNow();
+            }
         }
     }
 
