@@ -205,6 +205,25 @@ class TidyTest {
     }
 
     @Test
+    void theManualLinksOnlyToWhatThePackageHas() {
+        List<String> broken = new ArrayList<>();
+        for (Path page : markdownFiles().stream().filter(TidyTest::isPackaged).toList()) {
+            for (String link : Markdown.relativeLinks(read(page))) {
+                String file = link.replaceFirst("#.*", "");
+                if (!file.isEmpty() && !isPackaged(page.resolveSibling(file).normalize())) {
+                    broken.add(ROOT.relativize(page) + ": " + link);
+                }
+            }
+        }
+
+        assertThat(broken).isEmpty();
+    }
+
+    private static boolean isPackaged(Path file) {
+        return file.startsWith(DOCS) || ROOT.relativize(file).toString().matches("LICENSE|[^/]+\\.md");
+    }
+
+    @Test
     void documentsNamedInMainCodeExist() {
         List<Path> files = new ArrayList<>(files(ROOT.resolve("src/main")));
         files.addAll(List.of(ROOT.resolve("pom.xml"), ROOT.resolve("openwit"), DOCS.resolve("openwit.example.yaml")));
