@@ -510,7 +510,7 @@
               </execution>
             </executions>
           </plugin>
-          <!-- `mvn formatter:format` lays the code out, and `mvn package` fails if that would change a file. -->
+          <!-- `mvn formatter:format` lays the code out, and `mvn verify` fails before its slow tests if that would change a file. -->
           <plugin>
             <groupId>net.revelc.code.formatter</groupId><artifactId>formatter-maven-plugin</artifactId>
             <version>2.29.0</version>
@@ -524,7 +524,7 @@
             </configuration>
             <executions>
               <execution>
-                <phase>prepare-package</phase>
+                <phase>pre-integration-test</phase>
                 <goals><goal>validate</goal></goals>
               </execution>
             </executions>
