@@ -35,6 +35,33 @@ sealed interface AppendResponse {
     /// Longer texts are cut, so that a response stays a small message.
     int MAX_TEXT_CHARS = 4096;
 
+    // The numbers in `bulk.proto`: of each kind of response, and then of its fields.
+    int HELLO = 1;
+    int HELLO_NODE = 1;
+    int HELLO_KEY_HIGH = 2;
+    int HELLO_KEY_LOW = 3;
+
+    int ACCEPTED = 2;
+    int ACCEPTED_ROWS = 1;
+    int ACCEPTED_DUPLICATES = 2;
+    int ACCEPTED_REJECTED = 3;
+    int ACCEPTED_NOTICE = 4;
+
+    int REJECTED = 3;
+    int REJECTED_REFUSAL = 1;
+    int REJECTED_DETAIL = 2;
+
+    int THROTTLED = 4;
+    int THROTTLED_OVER_QUOTA = 1;
+    int THROTTLED_RETRY_AFTER_NANOS = 2;
+    int THROTTLED_DETAIL = 3;
+
+    int UNAVAILABLE = 5;
+    int UNAVAILABLE_DETAIL = 1;
+
+    int RECOGNISED = 6;
+    int RECOGNISED_MASK = 1;
+
     static byte[] encode(AppendResponse response) {
         try {
             ByteArrayOutputStream answer = new ByteArrayOutputStream();
@@ -53,36 +80,36 @@ sealed interface AppendResponse {
     private static int write(AppendResponse response, CodedOutputStream out) throws IOException {
         return switch (response) {
             case Hello(NodeId node, FingerprintKey key) -> {
-                out.writeString(1, node.value());
-                out.writeFixed64(2, key.high());
-                out.writeFixed64(3, key.low());
-                yield 1;
+                out.writeString(HELLO_NODE, node.value());
+                out.writeFixed64(HELLO_KEY_HIGH, key.high());
+                out.writeFixed64(HELLO_KEY_LOW, key.low());
+                yield HELLO;
             }
             case Answer(Accepted(long rows, long duplicates, long rejected, String reason)) -> {
-                out.writeUInt64(1, rows);
-                out.writeUInt64(2, duplicates);
-                out.writeUInt64(3, rejected);
-                out.writeString(4, cut(reason));
-                yield 2;
+                out.writeUInt64(ACCEPTED_ROWS, rows);
+                out.writeUInt64(ACCEPTED_DUPLICATES, duplicates);
+                out.writeUInt64(ACCEPTED_REJECTED, rejected);
+                out.writeString(ACCEPTED_NOTICE, cut(reason));
+                yield ACCEPTED;
             }
             case Answer(Rejected(Refusal refusal, String detail)) -> {
-                out.writeEnum(1, number(refusal));
-                out.writeString(2, cut(detail));
-                yield 3;
+                out.writeEnum(REJECTED_REFUSAL, number(refusal));
+                out.writeString(REJECTED_DETAIL, cut(detail));
+                yield REJECTED;
             }
             case Answer(Throttled(boolean overQuota, Duration retryAfter, String detail)) -> {
-                out.writeBool(1, overQuota);
-                out.writeUInt64(2, retryAfter.toNanos());
-                out.writeString(3, cut(detail));
-                yield 4;
+                out.writeBool(THROTTLED_OVER_QUOTA, overQuota);
+                out.writeUInt64(THROTTLED_RETRY_AFTER_NANOS, retryAfter.toNanos());
+                out.writeString(THROTTLED_DETAIL, cut(detail));
+                yield THROTTLED;
             }
             case Answer(Unavailable(String detail, _)) -> {
-                out.writeString(1, cut(detail));
-                yield 5;
+                out.writeString(UNAVAILABLE_DETAIL, cut(detail));
+                yield UNAVAILABLE;
             }
             case Recognised(ByteBuffer mask) -> {
-                out.writeByteBuffer(1, mask.slice());
-                yield 6;
+                out.writeByteBuffer(RECOGNISED_MASK, mask.slice());
+                yield RECOGNISED;
             }
         };
     }
@@ -94,12 +121,12 @@ sealed interface AppendResponse {
             CodedInputStream in = CodedInputStream.newInstance(message);
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 switch (tag) {
-                    case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = hello(nested(in));
-                    case 2 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(accepted(nested(in)));
-                    case 3 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(rejected(nested(in)));
-                    case 4 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(throttled(nested(in)));
-                    case 5 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(unavailable(nested(in)));
-                    case 6 << 3 | WIRETYPE_LENGTH_DELIMITED -> response = recognised(nested(in));
+                    case HELLO << 3 | WIRETYPE_LENGTH_DELIMITED -> response = hello(nested(in));
+                    case ACCEPTED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(accepted(nested(in)));
+                    case REJECTED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(rejected(nested(in)));
+                    case THROTTLED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(throttled(nested(in)));
+                    case UNAVAILABLE << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(unavailable(nested(in)));
+                    case RECOGNISED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = recognised(nested(in));
                     default -> in.skipField(tag);
                 }
             }
@@ -122,9 +149,9 @@ sealed interface AppendResponse {
         long low = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> node = in.readString();
-                case 2 << 3 | WIRETYPE_FIXED64 -> high = in.readFixed64();
-                case 3 << 3 | WIRETYPE_FIXED64 -> low = in.readFixed64();
+                case HELLO_NODE << 3 | WIRETYPE_LENGTH_DELIMITED -> node = in.readString();
+                case HELLO_KEY_HIGH << 3 | WIRETYPE_FIXED64 -> high = in.readFixed64();
+                case HELLO_KEY_LOW << 3 | WIRETYPE_FIXED64 -> low = in.readFixed64();
                 default -> in.skipField(tag);
             }
         }
@@ -138,10 +165,10 @@ sealed interface AppendResponse {
         String reason = "";
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_VARINT -> rows = in.readUInt64();
-                case 2 << 3 | WIRETYPE_VARINT -> duplicates = in.readUInt64();
-                case 3 << 3 | WIRETYPE_VARINT -> rejected = in.readUInt64();
-                case 4 << 3 | WIRETYPE_LENGTH_DELIMITED -> reason = in.readString();
+                case ACCEPTED_ROWS << 3 | WIRETYPE_VARINT -> rows = in.readUInt64();
+                case ACCEPTED_DUPLICATES << 3 | WIRETYPE_VARINT -> duplicates = in.readUInt64();
+                case ACCEPTED_REJECTED << 3 | WIRETYPE_VARINT -> rejected = in.readUInt64();
+                case ACCEPTED_NOTICE << 3 | WIRETYPE_LENGTH_DELIMITED -> reason = in.readString();
                 default -> in.skipField(tag);
             }
         }
@@ -153,8 +180,8 @@ sealed interface AppendResponse {
         String detail = "";
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_VARINT -> refusal = in.readUInt64();
-                case 2 << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
+                case REJECTED_REFUSAL << 3 | WIRETYPE_VARINT -> refusal = in.readUInt64();
+                case REJECTED_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
                 default -> in.skipField(tag);
             }
         }
@@ -167,9 +194,9 @@ sealed interface AppendResponse {
         String detail = "";
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_VARINT -> overQuota = in.readBool();
-                case 2 << 3 | WIRETYPE_VARINT -> nanos = in.readUInt64();
-                case 3 << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
+                case THROTTLED_OVER_QUOTA << 3 | WIRETYPE_VARINT -> overQuota = in.readBool();
+                case THROTTLED_RETRY_AFTER_NANOS << 3 | WIRETYPE_VARINT -> nanos = in.readUInt64();
+                case THROTTLED_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
                 default -> in.skipField(tag);
             }
         }
@@ -180,7 +207,7 @@ sealed interface AppendResponse {
         String detail = "";
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
+                case UNAVAILABLE_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
                 default -> in.skipField(tag);
             }
         }
@@ -191,7 +218,7 @@ sealed interface AppendResponse {
         ByteBuffer mask = ByteBuffer.allocate(0);
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> mask = in.readByteBuffer();
+                case RECOGNISED_MASK << 3 | WIRETYPE_LENGTH_DELIMITED -> mask = in.readByteBuffer();
                 default -> in.skipField(tag);
             }
         }

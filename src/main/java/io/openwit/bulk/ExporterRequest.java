@@ -22,6 +22,12 @@ public record ExporterRequest(Optional<Signal> signal, String idempotencyKey, bo
     private static final int CHUNK_BYTES = 1 << 16;
     private static final int MAX_KEY_BYTES = 128;
 
+    // The numbers of the fields in `bulk.proto`.
+    private static final int HEADER = 1;
+    private static final int SIGNAL = 3;
+    private static final int ARROW = 4;
+    private static final int IDEMPOTENCY_KEY = 5;
+
     /// Receives the Arrow stream of a request.
     ///
     /// @param <E> thrown if there is no room
@@ -41,15 +47,15 @@ public record ExporterRequest(Optional<Signal> signal, String idempotencyKey, bo
         CodedInputStream in = CodedInputStream.newInstance(message, CHUNK_BYTES);
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 | WIRETYPE_LENGTH_DELIMITED -> {
+                case HEADER << 3 | WIRETYPE_LENGTH_DELIMITED -> {
                     isSealed = true;
                     in.skipField(tag);
                 }
-                case 3 << 3 | WIRETYPE_VARINT -> {
+                case SIGNAL << 3 | WIRETYPE_VARINT -> {
                     int code = in.readEnum();
                     signal = Arrays.stream(Signal.values()).filter(each -> each.code() == code).findFirst();
                 }
-                case 4 << 3 | WIRETYPE_LENGTH_DELIMITED -> {
+                case ARROW << 3 | WIRETYPE_LENGTH_DELIMITED -> {
                     for (int left = in.readRawVarint32(); left != 0;) {
                         // A negative length is refused by the read.
                         byte[] chunk = in.readRawBytes(Math.min(left, CHUNK_BYTES));
@@ -57,7 +63,7 @@ public record ExporterRequest(Optional<Signal> signal, String idempotencyKey, bo
                         left -= chunk.length;
                     }
                 }
-                case 5 << 3 | WIRETYPE_LENGTH_DELIMITED -> key = key(in);
+                case IDEMPOTENCY_KEY << 3 | WIRETYPE_LENGTH_DELIMITED -> key = key(in);
                 default -> in.skipField(tag); // a later release may send more fields
             }
         }
