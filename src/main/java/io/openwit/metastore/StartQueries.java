@@ -65,13 +65,17 @@ public final class StartQueries {
         return answer.get();
     }
 
-    private <T> Optional<T> attempt(Query<T> query) throws MetastoreConfigException {
+    private <T> Optional<T> attempt(Query<T> query) throws MetastoreConfigException, InterruptedException {
         try {
             database.prepare();
             T answer = query.run();
             alarms.clear(Alarm.POSTGRES_UNREACHABLE);
             return Optional.of(answer);
         } catch (IOException e) {
+            if (Thread.interrupted()) {
+                // The node is being stopped, and the pool reports that as a failure to connect.
+                throw new InterruptedException("while Postgres was asked: " + e.getMessage());
+            }
             alarms.raise(Alarm.POSTGRES_UNREACHABLE, String.valueOf(e.getMessage()));
             return Optional.empty();
         }

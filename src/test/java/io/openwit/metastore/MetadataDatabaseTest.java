@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.handoff.TestClocks;
 import io.openwit.metastore.BatchInfo.State;
 import io.openwit.model.NodeId;
+import io.openwit.telemetry.Alarms;
+import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -61,6 +65,21 @@ class MetadataDatabaseTest {
         try (MetadataDatabase absent = MetadataDatabase.absent(reason)) {
             assertThatIOException().isThrownBy(absent::prepare).withMessage(reason);
             assertThatIOException().isThrownBy(() -> absent.ask(_ -> true)).withMessage(reason);
+        }
+    }
+
+    @Test
+    void aStopDuringTheStartIsNoFailureOfPostgres() {
+        Alarms alarms = new Telemetry(new TestClocks(0), OpenTelemetry.noop()).alarms();
+        try (MetadataDatabase absent = MetadataDatabase.absent("interrupted")) {
+            BatchTables batches = new BatchTables(absent, 1, Long.MAX_VALUE);
+            Thread.currentThread().interrupt();
+
+            assertThatThrownBy(() -> new StartQueries(absent, alarms).lastEpoch(batches, new NodeId("n1"), true))
+                    .isInstanceOf(InterruptedException.class);
+            assertThat(alarms.standing()).isEmpty();
+        } finally {
+            var _ = Thread.interrupted();
         }
     }
 
