@@ -51,9 +51,11 @@ final class FormerOwners {
             this.connection = connection;
         }
 
+        /// A node that counts as failing is asked too, because refusals make it so when a drain begins. Without a
+        /// connection its question ends at once.
         boolean mayBeAsked() {
             Future<?> late = overdue;
-            return (late == null || late.isDone()) && !connection.isFailing();
+            return late == null || late.isDone();
         }
     }
 

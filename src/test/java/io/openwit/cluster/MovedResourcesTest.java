@@ -137,15 +137,26 @@ class MovedResourcesTest {
     }
 
     @Test
-    void nodesThatAreLostOrFailingAreNotAskedAndTheBatchIsStored() {
-        settle(ingest("n1"), ingest("n2"), ingest("n3"));
+    void lostNodeIsNotAskedAndTheBatchIsStored() {
+        settle(ingest("n1"), ingest("n2"));
         send("n1", SPANS);
-        node("n2").isFailing = true;
 
-        see(silent(ingest("n1")), ingest("n2"), ingest("n3"));
+        see(silent(ingest("n1")), ingest("n2"));
 
-        assertThat(send("n3", SPANS)).isEqualTo(accepted(2, 0));
-        assertThat(node("n1").questions + node("n2").questions).isZero();
+        assertThat(send("n2", SPANS)).isEqualTo(accepted(2, 0));
+        assertThat(node("n1").questions).isZero();
+    }
+
+    /// A node that begins to drain refuses batches before gossip tells the gateway why.
+    @Test
+    void nodeThatCountsAsFailingBecauseItRefusesBatchesIsAsked() {
+        settle(ingest("n1"), ingest("n2"));
+        send("n1", SPANS);
+        node("n1").isFailing = true;
+
+        see(ingest("n1"), ingest("n2"));
+
+        assertThat(send("n2", SPANS)).isEqualTo(accepted(0, 2));
     }
 
     @Test

@@ -77,9 +77,9 @@ final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
         }));
     }
 
-    /// Whether the node would answer at this moment, and the gateway has no reason to doubt that.
+    /// Whether the node would answer a question at this moment.
     boolean works() {
-        return peer.isPresent() && peer.get().process().runs() && isUp() && !isFailing();
+        return peer.isPresent() && peer.get().process().runs() && isUp();
     }
 
     /// A standalone member calls its own ingest node, which never counts as failing.
