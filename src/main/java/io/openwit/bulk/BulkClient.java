@@ -55,6 +55,10 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     /// sent to it.
     private static final long QUIET_NANOS = 60_000_000_000L;
 
+    /// A member that has been connected raises the alarm only after it has been away for this long. If it was stopped,
+    /// gossip tells that sooner, and this client is closed.
+    static final Duration GOODBYE = Duration.ofSeconds(3);
+
     private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
     /// The longest sleep of [#awaitHello] between two looks.
@@ -87,10 +91,11 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     /// Whether the last attempt to connect failed.
     private volatile boolean failing;
 
-    // Both fields are guarded by `connecting`. [#awaitWork] reads retryNanos without it, where a stale value does no
+    // These fields are guarded by `connecting`. [#awaitWork] reads retryNanos without it, where a stale value does no
     // harm.
     private volatile long retryNanos;
     private int failures;
+    private long firstFailureNanos;
 
     /// @param virtualThreads run gRPC's callbacks
     public BulkClient(
@@ -187,9 +192,8 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         }
         if (used.isSilent()) {
             doubtful = true;
-            telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), "ingest node " + config.address()
-                    + " is connected and has not answered for " + config.answerTimeout().toMillis()
-                    + " ms: it is tried with one batch at a time");
+            raiseAlarm("ingest node " + config.address() + " is connected and has not answered for "
+                    + config.answerTimeout().toMillis() + " ms: it is tried with one batch at a time");
         } else if (doubtful && used.isAnswering()) {
             doubtful = false;
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
@@ -285,14 +289,25 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
 
     @Override
     public void close() {
-        closed = true;
+        endAlarms();
         ClientStream present = stream;
         if (present != null) {
             present.giveUp("the gateway is stopping");
         }
         channel.shutdownNow();
-        telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         wakeup.wake();
+    }
+
+    /// Synchronised with [#raiseAlarm], because nothing would clear an alarm that is raised later.
+    private synchronized void endAlarms() {
+        closed = true;
+        telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
+    }
+
+    private synchronized void raiseAlarm(String detail) {
+        if (!closed) {
+            telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), detail);
+        }
     }
 
     /// The stream. If there is none, it is opened now.
@@ -415,9 +430,16 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         failing = true;
         health.failed();
         pause();
-        failures++;
+        if (failures++ == 0) {
+            firstFailureNanos = clocks.monotonicNanos();
+        }
         telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();
-        telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), why);
+        boolean mayHaveBeenStopped = config.node().isPresent()
+                && hello != null
+                && clocks.monotonicNanos() - firstFailureNanos < GOODBYE.toNanos();
+        if (!mayHaveBeenStopped) {
+            raiseAlarm(why);
+        }
     }
 
     private void pause() {

@@ -177,8 +177,11 @@ public final class ClusterRoutes implements Stepper {
         }
     }
 
-    private static boolean hasLeft(Sighting sighting) {
-        return !sighting.alive() && sighting.member().state() == MemberState.LEAVING;
+    /// A stopping node has left when its port has closed, although gossip hears it until it has emptied its WAL.
+    private boolean hasLeft(Sighting sighting) {
+        Link link = links.get(sighting.member().node());
+        return sighting.member().state() == MemberState.LEAVING
+                && (!sighting.alive() || link == null || link.connection().isFailing());
     }
 
     /// Closes the connections to nodes that have left or are forgotten. Those in the present table stay, because it

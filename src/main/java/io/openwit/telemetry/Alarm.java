@@ -159,7 +159,8 @@ public enum Alarm {
             "ingest-node-unreachable:",
             "HOST:PORT",
             "This gateway cannot reach the ingest node in the name, or gets no answer from it. In a cluster, other"
-                    + " nodes take its share. With `gateway.ingest_nodes`, its share of the requests is refused.",
+                    + " nodes take its share, and an orderly stop raises no alarm. With `gateway.ingest_nodes`, its"
+                    + " share of the requests is refused.",
             "Start that node, or find out why it does not answer."),
     KAFKA_COMMITS_FAIL(
             "kafka-commits-fail",

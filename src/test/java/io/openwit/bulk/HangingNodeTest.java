@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -105,6 +106,37 @@ class HangingNodeTest {
         await().atMost(LIMIT).until(() -> !client.connected());
 
         assertThat(timeUntilFailing()).isLessThanOrEqualTo(Duration.ofSeconds(1));
+    }
+
+    /// The port of a node that stops closes before gossip has told the gateway.
+    @Test
+    void aNodeThatWasConnectedRaisesTheAlarmOnlyIfItStaysAway() {
+        connect(LIMIT);
+        server.close();
+        await().atMost(LIMIT).until(() -> !client.connected());
+
+        timeUntilFailing();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+
+        passedNanos.addAndGet(BulkClient.GOODBYE.toNanos());
+        client.step();
+        assertThat(telemetry.alarms().standing())
+                .containsOnlyKeys("ingest-node-unreachable:127.0.0.1:" + network.port());
+    }
+
+    @Test
+    void aClientThatIsClosedWhileItConnectsLeavesNoAlarm() {
+        Supplier<String> closesMeanwhile = () -> {
+            client.close();
+            return "";
+        };
+        client = new BulkClient(
+                BulkClientConfig.of("127.0.0.1", network.port(), closesMeanwhile, Optional.empty(), Optional.of(NODE)),
+                clocks, telemetry, threads, new Random(1));
+
+        assertThat(client.step()).isFalse();
+
+        assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
     @Test

@@ -118,6 +118,21 @@ class ClusterRoutesTest {
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
+    /// Gossip hears a stopping node until it has emptied its WAL, long after its port has closed.
+    @Test
+    void stoppingNodeKeepsItsConnectionOnlyAsLongAsItAnswers() {
+        see(ingest("n1"), ingest("n2"));
+
+        see(ingest("n1", 1, "n1:50051", MemberState.LEAVING), ingest("n2"));
+        routes.step();
+        assertThat(connection("n1").isClosed).isFalse();
+
+        connection("n1").isFailing = true;
+        routes.step();
+        routes.step();
+        assertThat(connection("n1").isClosed).isTrue();
+    }
+
     @Test
     void memberWithAMalformedAddressIsIgnored() {
         see(ingest("n1", 1, "no-port", MemberState.READY), ingest("n2"));
