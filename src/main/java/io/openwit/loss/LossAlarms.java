@@ -58,6 +58,14 @@ final class LossAlarms {
         }
     }
 
+    /// Raises the alarm of a subject for another one too, unless that has a note already.
+    void copy(String subject, String other) throws IOException {
+        String text = notes.get(subject);
+        if (text != null && !notes.containsKey(other)) {
+            raise(other, text);
+        }
+    }
+
     /// Raises the alarm for a count that is not finished, unless it has a note already.
     void raiseEarly(String subject, String text) {
         if (!notes.containsKey(subject)) {

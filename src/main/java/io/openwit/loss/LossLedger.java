@@ -6,6 +6,7 @@ import io.openwit.disk.CheckedText;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.Destination;
+import io.openwit.handoff.FlightEndpoint;
 import io.openwit.metastore.BatchHistory.Listed;
 import io.openwit.model.BatchId;
 import java.io.IOException;
@@ -31,8 +32,8 @@ import java.util.logging.Logger;
 /// archive TEXT                                   what the archive of an earlier disk held
 /// address FOLLOWER ENDPOINT                      where an endpoint is, or was when it left the configuration
 /// checkpoint FOLLOWER EPOCH POSITION NONE_BEFORE
-/// open SUBJECT FROM TO OLDEST IS_PARTIAL         a loss whose alarm stands
-/// accepted SUBJECT FROM TO OLDEST IS_PARTIAL     a loss that the operator has accepted
+/// open LOSS                                      a loss whose alarm stands, as in [Loss#line]
+/// accepted LOSS                                  a loss that the operator has accepted
 /// refused BATCH                                  a batch that is or was a dead letter
 /// ```
 final class LossLedger {
@@ -59,7 +60,7 @@ final class LossLedger {
     private final Path file;
 
     /// By follower; those that were configured most recently come last.
-    private final SequencedMap<String, String> addresses = new LinkedHashMap<>();
+    private final SequencedMap<String, FlightEndpoint> addresses = new LinkedHashMap<>();
 
     private final List<Loss> accepted = new ArrayList<>();
 
@@ -94,7 +95,7 @@ final class LossLedger {
                 keptEnd = Long.parseLong(words[2]);
             }
             case "archive" -> lostArchive = Optional.of(rest);
-            case "address" -> addresses.put(words[1], words[2]);
+            case "address" -> addresses.put(words[1], FlightEndpoint.parse(words[2]));
             case "checkpoint" -> checkpoints.put(
                     words[1],
                     new Checkpoint(Long.parseLong(words[2]), Long.parseLong(words[3]), Instant.parse(words[4])));
@@ -107,7 +108,7 @@ final class LossLedger {
 
     /// Notes the endpoints of this start.
     void noteEndpoints(List<Destination> present) {
-        present.forEach(to -> addresses.putLast(to.follower(), to.endpoint().toString()));
+        present.forEach(to -> addresses.putLast(to.follower(), to.endpoint()));
         while (addresses.size() > MAX_ADDRESSES) {
             addresses.pollFirstEntry();
         }
@@ -116,7 +117,22 @@ final class LossLedger {
     /// Whether a follower's endpoint had this address last. An endpoint gets another follower with another name, for
     /// example when the operator goes from `handoff.flight.endpoint` to `endpoints`.
     boolean wasAt(String follower, Destination to) {
-        return to.endpoint().toString().equals(addresses.get(follower));
+        FlightEndpoint address = addresses.get(follower);
+        return address != null && address.isAt(to.endpoint());
+    }
+
+    /// The followers whose endpoint had this address last.
+    List<String> followersAt(Destination to) {
+        return addresses.keySet().stream().filter(follower -> wasAt(follower, to)).toList();
+    }
+
+    /// Gives the open and the accepted losses of a follower to another one.
+    void rename(String former, String present) {
+        accepted.replaceAll(loss -> loss.subject().equals(former) ? loss.renamed(present) : loss);
+        Loss loss = open.remove(former);
+        if (loss != null) {
+            open.merge(present, loss.renamed(present), Loss::joinedWith);
+        }
     }
 
     /// Notes that the operator has given up the batches of an open loss.

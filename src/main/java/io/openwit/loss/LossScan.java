@@ -238,6 +238,16 @@ final class LossScan {
         return open.isPartial() || !complete.contains(open.subject());
     }
 
+    /// See [Loss#hasBeginning]. Valid when the scan is finished.
+    boolean hasBeginning(String subject, Tally tally) {
+        Loss open = ledger.open.get(subject);
+        Instant first = tally.oldestArrival();
+        // A restore brings back old batches first, so a recount finds earlier ones in any case.
+        return open != null && !first.isBefore(open.from())
+                ? open.hasBeginning() && !isPartial(open)
+                : oldest.getOrDefault(subject, first).isBefore(first);
+    }
+
     /// The missing batches so far, by subject.
     Map<String, Tally> tallies() {
         return tallies;

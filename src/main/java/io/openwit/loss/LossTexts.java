@@ -13,10 +13,9 @@ import java.util.stream.Collectors;
 record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchiving) {
     private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
 
-    /// @param isPartial see [Loss#isPartial]
-    String of(String subject, Tally tally, boolean isPartial) {
-        return (subject.equals(Loss.WAL) ? neverStored(tally) : lostByStorage(destination(subject), tally))
-                + (isPartial ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
+    String of(Loss loss, Tally tally) {
+        return (loss.subject().equals(Loss.WAL) ? neverStored(tally) : lostByStorage(loss, tally))
+                + (loss.isPartial() ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
     }
 
     /// For a count that is not finished.
@@ -48,14 +47,18 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
                 .orElse("the archive of all batches that this disk lacks went with that disk");
     }
 
-    private String lostByStorage(Destination to, Tally tally) {
+    private String lostByStorage(Loss loss, Tally tally) {
+        Destination to = destination(loss.subject());
         StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + tally.rows()
                 + " rows that it had acknowledged to this node, probably because it started with an empty or older"
                 + " disk (" + tally.details() + ")");
-        String from = " --from " + tally.from() + "`";
+        if (!loss.hasBeginning()) {
+            text.append("; Postgres lists no earlier batch, so older rows would be missing too");
+        }
+        String from = (loss.hasBeginning() ? " --from " + tally.from() : "") + "`";
         if (tally.rows(Copy.THIS_ARCHIVE) > 0) {
             text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
-                    + node.directory() + " --endpoint " + to.endpoint() + from);
+                    + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + from);
         }
         if (tally.rows(Copy.EARLIER_DISK) > 0) {
             text.append("; only an earlier disk of this node has archived " + share(tally, Copy.EARLIER_DISK)
@@ -75,7 +78,13 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
 
     /// Names one of several endpoints, because an earlier disk may know it by another address.
     private String option(Destination to) {
-        return "--endpoint " + (destinations().size() == 1 ? to.endpoint() : to);
+        return "--endpoint " + quoted(destinations().size() == 1 ? to.endpoint() : to);
+    }
+
+    /// One word for a POSIX shell.
+    private static String quoted(Object word) {
+        String text = word.toString();
+        return text.matches("[\\w./:=+@,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
     private Destination destination(String follower) {

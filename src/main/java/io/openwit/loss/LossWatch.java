@@ -56,6 +56,7 @@ public final class LossWatch implements Stepper {
     private long nextStepNanos;
     private long nextRecountNanos;
     private long nextSaveNanos;
+    private boolean hasFollowedRenames;
     private boolean isFailing;
     private volatile boolean isStopped;
 
@@ -120,6 +121,10 @@ public final class LossWatch implements Stepper {
 
     private void work(long now) throws IOException {
         noteAccepted();
+        if (!hasFollowedRenames) {
+            followRenames();
+            hasFollowedRenames = true;
+        }
         ledger.noteRefused(node.letters().get());
         if (scan == null) {
             scan = nextScan(now).orElse(null);
@@ -143,6 +148,22 @@ public final class LossWatch implements Stepper {
                 ledger.accept(loss);
                 scan = null; // its counts include the accepted batches
                 ledger.save();
+            }
+        }
+    }
+
+    /// Moves the losses of an endpoint to its present name, because no scan counts those of a former name.
+    private void followRenames() throws IOException {
+        List<String> present = node.endpoints().stream().map(WatchedEndpoint::follower).toList();
+        for (WatchedEndpoint endpoint : node.endpoints()) {
+            for (String former : ledger.followersAt(endpoint.to())) {
+                if (!present.contains(former)) {
+                    // In this order, because an open loss without a note counts as accepted after a crash.
+                    alarms.copy(former, endpoint.follower());
+                    ledger.rename(former, endpoint.follower());
+                    ledger.save();
+                    alarms.clear(former);
+                }
             }
         }
     }
@@ -229,8 +250,9 @@ public final class LossWatch implements Stepper {
         if (tally != null) {
             // An upper bound says less than an earlier count of the same loss.
             if (tally.isCertain() || before == null || ledger.searchedLog != done.currentLog()) {
-                alarms.raise(subject, texts.of(subject, tally, isPartial));
-                ledger.open.put(subject, tally.loss(subject, isPartial));
+                Loss loss = tally.loss(subject, isPartial, done.hasBeginning(subject, tally));
+                alarms.raise(subject, texts.of(loss, tally));
+                ledger.open.put(subject, loss);
             }
         } else if (before != null && isPartial) {
             alarms.raise(subject, LossTexts.forgotten(before));

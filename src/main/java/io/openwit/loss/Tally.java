@@ -1,6 +1,7 @@
 package io.openwit.loss;
 
 import io.openwit.metastore.BatchHistory.Listed;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;
 import java.util.Map;
@@ -58,8 +59,12 @@ final class Tally {
         return isCertain;
     }
 
-    Loss loss(String subject, boolean isPartial) {
-        return new Loss(subject, oldest.arrival(), newest.arrival(), oldest.id(), isPartial);
+    Instant oldestArrival() {
+        return oldest.arrival();
+    }
+
+    Loss loss(String subject, boolean isPartial, boolean hasBeginning) {
+        return new Loss(subject, oldest.arrival(), newest.arrival(), oldest.id(), isPartial, hasBeginning);
     }
 
     /// The second in which the oldest batch arrived.

@@ -217,6 +217,69 @@ class LossWatchTest {
     }
 
     @Test
+    void aStandingAlarmFollowsItsEndpointToAnotherName() throws IOException {
+        List<BatchId> lost = store(a, "acme", 3);
+        a.startWith(Set.of());
+        assertThat(alarms()).containsOnlyKeys(STORAGE_LOST);
+
+        a.to = Destination.parse("renamed=grpc+tls://a.example:9401");
+        restart();
+
+        assertThat(alarms().get(STORAGE_LOST)).containsOnlyOnce("lacks 30 rows").endsWith("handoff.renamed.missing");
+        a.has.addAll(lost);
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void anAcceptedLossStaysAcceptedWhenItsEndpointGetsAnotherName() throws IOException {
+        store(a, "acme", 3);
+        a.startWith(Set.of());
+        assertThat(alarms()).containsOnlyKeys(STORAGE_LOST);
+        Files.delete(disk.resolve("losses/handoff.a.missing"));
+
+        a.to = Destination.parse("renamed=grpc://a.example:9401");
+        restart();
+
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void theRestoreHasNoLowerLimitIfTheLossMayBeOlderThanTheBatchesInPostgres() throws IOException {
+        store(b, "shop", 1);
+        List<BatchId> lost = store(a, "acme", 5);
+        postgres.batches.removeIf(batch -> lost.subList(0, 2).contains(batch.id()));
+
+        a.startWith(Set.of());
+
+        assertThat(alarms().get(STORAGE_LOST)).contains("lacks 30 rows", "older rows").doesNotContain("--from");
+        a.has.add(lost.get(2));
+        assertThat(alarms().get(STORAGE_LOST)).contains("lacks 20 rows").doesNotContain("--from");
+    }
+
+    @Test
+    void theRestoreLosesItsLowerLimitWhenPostgresForgetsTheBeginningOfTheLoss() throws IOException {
+        List<BatchId> copy = store(a, "acme", 2);
+        store(a, "acme", 3);
+        a.startWith(Set.copyOf(copy));
+        assertThat(alarms().get(STORAGE_LOST)).contains("--from 2026-11-24T10:00:02Z");
+
+        postgres.batches.subList(0, 3).clear();
+
+        assertThat(alarms().get(STORAGE_LOST)).contains("lacks 20 rows").doesNotContain("--from");
+    }
+
+    @Test
+    void aCommandIsQuotedForTheShell() throws IOException {
+        disk = volumes.resolve("the node's disk");
+        restart();
+        store(a, "acme", 1);
+
+        a.startWith(Set.of());
+
+        assertThat(alarms().get(STORAGE_LOST)).contains("restore '" + volumes + "/the node'\\''s disk' --endpoint");
+    }
+
+    @Test
     void newBatchesDoNotHideALossWhilePostgresIsDown() throws IOException {
         store(a, "acme", 3);
         assertThat(alarms()).isEmpty();
