@@ -21,6 +21,12 @@ final class FlightOptions {
     private TlsOptions tls = new TlsOptions();
 
     @Option(
+            names = "--server-cert",
+            paramLabel = "FILE",
+            description = "With TLS, in place of --ca: trusts exactly this certificate, whichever names it has.")
+    private @Nullable Path serverCertificate;
+
+    @Option(
             names = "--acknowledge",
             paramLabel = "per_batch|per_stream",
             defaultValue = "per_batch",
@@ -46,7 +52,7 @@ final class FlightOptions {
                 HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
                 Handoff.MAX_WINDOW,
                 compression,
-                tls.read(),
+                tls.read(Optional.ofNullable(serverCertificate), Optional.empty()),
                 Optional.empty());
     }
 }

@@ -5,6 +5,7 @@ import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.HostPort;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.TlsRules;
 import io.openwit.process.CommandException;
 import java.io.IOException;
@@ -28,7 +29,7 @@ record LocalNode(Config config) {
             throw CommandException.usage("admin.port is 0, so --url must give the address of the node");
         }
         String bind = config.get(ConfigKeys.ADMIN_BIND);
-        String host = bind.equals("0.0.0.0") || bind.equals("::") ? "127.0.0.1" : bind;
+        String host = GossipRules.isAnyAddress(bind) ? "127.0.0.1" : bind;
         return (usesTls() ? "https://" : "http://") + new HostPort(host, port);
     }
 

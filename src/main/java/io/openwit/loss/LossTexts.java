@@ -32,7 +32,7 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
     }
 
     private String neverStored(Tally tally) {
-        String options = destinations().stream().map(this::option).collect(Collectors.joining(" "));
+        String options = destinations().stream().map(this::option).collect(Collectors.joining(" ")) + access();
         return (tally.isCertain() ? "" : "up to ") + tally.rows() + " acknowledged rows never reached storage, because"
                 + " this node started with an empty or older disk (" + tally.details() + ")"
                 + (tally.isCertain() ? "" : "; storage has not confirmed the number")
@@ -55,14 +55,14 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
         if (!loss.hasBeginning()) {
             text.append("; Postgres lists no earlier batch, so older rows would be missing too");
         }
-        String from = (loss.hasBeginning() ? " --from " + tally.from() : "") + "`";
+        String rest = (loss.hasBeginning() ? " --from " + tally.from() : "") + access() + "`";
         if (tally.rows(Copy.THIS_ARCHIVE) > 0) {
             text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
-                    + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + from);
+                    + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + rest);
         }
         if (tally.rows(Copy.EARLIER_DISK) > 0) {
             text.append("; only an earlier disk of this node has archived " + share(tally, Copy.EARLIER_DISK)
-                    + ": if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + from
+                    + ": if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest
                     + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk());
         }
         if (tally.rows(Copy.NOWHERE) > 0) {
@@ -79,6 +79,10 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
     /// Names one of several endpoints, because an earlier disk may know it by another address.
     private String option(Destination to) {
         return "--endpoint " + quoted(destinations().size() == 1 ? to.endpoint() : to);
+    }
+
+    private String access() {
+        return node.options().stream().map(word -> " " + quoted(word)).collect(Collectors.joining());
     }
 
     /// One word for a POSIX shell.

@@ -14,6 +14,7 @@ import java.util.logging.Logger;
 /// The ingest node whose batches a [LossWatch] looks for. Positions are in bytes since the WAL began.
 ///
 /// @param directory `node.data_dir`
+/// @param options the words that a command needs to reach the endpoints, such as `--token-file` and its file
 /// @param walEnd the position up to which the WAL is forced
 /// @param inPostgres the position up to which Postgres has all batches
 /// @param letters the batches in the dead letters
@@ -21,6 +22,7 @@ public record WatchedNode(
         Path directory,
         Start start,
         List<WatchedEndpoint> endpoints,
+        List<String> options,
         LongSupplier walEnd,
         LongSupplier inPostgres,
         Supplier<Collection<BatchId>> letters,

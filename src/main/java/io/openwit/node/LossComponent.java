@@ -1,7 +1,9 @@
 package io.openwit.node;
 
+import io.openwit.admin.api.Credentials;
 import io.openwit.archive.ArchiveReader;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.SenderOptions;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.StorageLookup;
 import io.openwit.ingest.IngestNode;
@@ -15,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// The watch for lost rows, with its thread and a connection to each endpoint.
 final class LossComponent {
@@ -52,6 +55,9 @@ final class LossComponent {
                 wiring.directory().path().toAbsolutePath(),
                 start,
                 endpoints,
+                SenderOptions.of(
+                        wiring.config(),
+                        Optional.of(wiring.directory().resolve(Credentials.OWN_TOKEN_FILE)).filter(disk::exists)),
                 () -> node.wal().durable().bytes(),
                 metastore::doneBytes,
                 () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),

@@ -4,6 +4,7 @@ import io.openwit.admin.api.SqlAnswers;
 import io.openwit.cluster.OtherStorage;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.disk.FileDisk;
 import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
@@ -101,7 +102,7 @@ final class StorageComponent {
     FlightEndpoint endpoint() {
         String host = wiring.get(ConfigKeys.STORAGE_BIND).host();
         return new FlightEndpoint(
-                HostPort.isLoopback(host) ? host : "127.0.0.1", storage.port(),
+                GossipRules.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
                 wiring.tls().door(ConfigKeys.STORAGE_TLS).isPresent());
     }
 

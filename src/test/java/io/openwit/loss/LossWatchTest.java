@@ -404,8 +404,8 @@ class LossWatchTest {
                 new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
         OwnArchive archive = new OwnArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true);
         WatchedNode node = new WatchedNode(
-                disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, () -> walEnd, () -> walEnd, () -> letters,
-                archive);
+                disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, List.of(), () -> walEnd, () -> walEnd,
+                () -> letters, archive);
         watch = new LossWatch(node, postgres, new FileDisk(), clocks, telemetry.alarms());
     }
 

@@ -3,8 +3,11 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.pkitesting.CertificateBuilder;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.storage.files.StorageCrashTest;
+import io.openwit.tls.Authority;
+import io.openwit.tls.Authority.Signed;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,6 +95,32 @@ class LostDiskTest {
             awaitAlarm(node, "storage-rows-lost", "lacks 35 rows", "default 35");
             runCommandOfAlarm(node, data);
             assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(35);
+        }
+    }
+
+    @Test
+    void theCommandOfAnAlarmHasWhatASecuredStorageAsksFor() throws Exception {
+        Path data = directory.resolve("data");
+        Authority authority = new Authority(directory, "root");
+        Signed signed = authority.write("node",
+                authority.sign(new CertificateBuilder().ecp256().subject("CN=node").addSanDnsName("node.example")));
+        Map<String, String> settings = settings(data);
+        settings.put("storage_node.tls.enabled", "true");
+        settings.put("tls.cert_path", signed.certificate().toString());
+        settings.put("tls.key_path", signed.key().toString());
+        settings.put(
+                "storage_node.tokens_file", Files.writeString(directory.resolve("tokens"), "tokens: []").toString());
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+            post(node, 0, 10);
+            node.stop();
+            Files.move(data.resolve("storage"), directory.resolve("gone"));
+
+            node.startAgain();
+
+            awaitAlarm(node, "storage-rows-lost", "lacks 10 rows");
+            assertThat(node.admin("/health/ready")).contains("--token-file");
+            runCommandOfAlarm(node, data);
+            assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(10);
         }
     }
 

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class Credentials {
     private static final String BEARER = "Bearer ";
     private static final int TOKEN_BYTES = 32;
-    private static final String OWN_TOKEN_FILE = "handoff.token";
+    /// The file in the data directory that [#writeOwn] writes.
+    public static final String OWN_TOKEN_FILE = "handoff.token";
 
     private final Config config;
     private final Path directory;
