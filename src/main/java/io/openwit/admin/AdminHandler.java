@@ -10,6 +10,7 @@ import io.openwit.admin.AdminApi.Format;
 import io.openwit.admin.AdminApi.KafkaPage;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.model.BatchId;
+import io.openwit.telemetry.Alarms;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.ServerTls;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
@@ -123,7 +124,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         switch (entry) {
             case METRICS -> metrics(request, response, callback);
             case LIVE -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
-            case READY -> ready(response, callback);
+            case READY -> ready(request, response, callback);
             case QUERY -> query(request, response, callback);
             case BATCHES -> search(request, response, callback);
             case BATCH -> batch(entry.idIn(path), request, response, callback);
@@ -140,7 +141,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             error(response, callback, HttpStatus.NOT_FOUND_404, "observability.prometheus.enabled is false");
             return;
         }
-        if (config.metricsToken().isPresent() && !hasToken(request, config.metricsToken().get().get())) {
+        if (!mayReadMetrics(request)) {
             refused(request, response, callback, "the token of observability.prometheus.token_file is needed:"
                     + " Authorization: Bearer TOKEN");
             return;
@@ -155,6 +156,11 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         send(response, callback, HttpStatus.OK_200, writer.getContentType(), body.toByteArray());
     }
 
+    /// The metrics name all tenants.
+    private boolean mayReadMetrics(Request request) {
+        return config.metrics() && config.metricsToken().map(token -> hasToken(request, token.get())).orElse(true);
+    }
+
     private static boolean hasToken(Request request, String token) {
         String sent = request.getHeaders().get(HttpHeader.AUTHORIZATION);
         if (sent == null || !sent.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
@@ -164,7 +170,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         return MessageDigest.isEqual(presented, token.getBytes(UTF_8));
     }
 
-    private void ready(Response response, Callback callback) throws IOException {
+    private void ready(Request request, Response response, Callback callback) throws IOException {
         NodeStatus status = api.status().get();
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("ready", status.ready());
@@ -174,11 +180,12 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         fields.put("role", status.role());
         fields.put("doors", status.doors());
         fields.put("sync_on_write", status.syncOnWrite());
+        boolean namesTenants = mayReadMetrics(request) || findViewer(request).equals(Optional.of(Viewer.EVERYTHING));
         List<Map<String, String>> alarms = new ArrayList<>();
         telemetry.alarms().standing().forEach((name, detail) -> {
             Map<String, String> alarm = new LinkedHashMap<>();
             alarm.put("name", name);
-            alarm.put("detail", detail);
+            alarm.put("detail", namesTenants ? detail : Alarms.withoutTenants(detail));
             alarms.add(alarm);
         });
         fields.put("alarms", alarms);
@@ -368,15 +375,22 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     /// The caller of the request. Empty if it has no valid token, in which case the request has been answered.
     private Optional<Viewer> viewer(Request request, Response response, Callback callback) {
-        EndPoint.SslSessionData tls =
-                request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
-        Optional<String> certificateName = ServerTls.clientName(tls == null ? null : tls.sslSession());
-        Optional<Viewer> viewer = api.viewers().find(certificateName, name -> request.getHeaders().get(name));
+        Optional<Viewer> viewer = findViewer(request);
         if (viewer.isEmpty()) {
             refused(request, response, callback, "a token is needed: Authorization: Bearer TOKEN"
-                    + aboutCertificate(certificateName));
+                    + aboutCertificate(certificateName(request)));
         }
         return viewer;
+    }
+
+    private Optional<Viewer> findViewer(Request request) {
+        return api.viewers().find(certificateName(request), name -> request.getHeaders().get(name));
+    }
+
+    private static Optional<String> certificateName(Request request) {
+        EndPoint.SslSessionData tls =
+                request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
+        return ServerTls.clientName(tls == null ? null : tls.sslSession());
     }
 
     /// What a refused caller is told about client certificates.

@@ -1,6 +1,7 @@
 package io.openwit.loss;
 
 import io.openwit.metastore.BatchHistory.Listed;
+import io.openwit.telemetry.Alarms;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;
@@ -72,7 +73,7 @@ final class Tally {
         return oldest.arrival().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    /// The batches, their times and the tenants with the most rows, in words.
+    /// The batches, their times and the tenants with the most rows, in words that stand in parentheses.
     String details() {
         String named = rowsOfTenants.entrySet().stream()
                 .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
@@ -82,7 +83,7 @@ final class Tally {
         int others = rowsOfTenants.size() - MAX_NAMED_TENANTS;
         String atLeast = rowsOfTenants.size() == MAX_COUNTED_TENANTS ? "at least " : "";
         return "batches: " + batches + ", arrived from " + from() + " to "
-                + newest.arrival().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1) + "; rows by tenant: " + named
-                + (others > 0 ? ", and " + atLeast + others + " more tenants" : "");
+                + newest.arrival().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1)
+                + Alarms.rowsByTenant(named + (others > 0 ? ", and " + atLeast + others + " more tenants" : ""));
     }
 }

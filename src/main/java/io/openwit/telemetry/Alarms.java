@@ -12,6 +12,7 @@ import java.util.logging.Logger;
 public final class Alarms {
     private static final Logger LOG = Logger.getLogger(Alarms.class.getName());
     private static final String NO_SUBJECT = "";
+    private static final String BY_TENANT = "; rows by tenant: ";
 
     /// Details by name, then by subject.
     private final Map<String, Map<String, String>> standing = new TreeMap<>();
@@ -54,6 +55,16 @@ public final class Alarms {
             standing.remove(name);
             metrics.alarms.labelValues(name).set(0);
         }
+    }
+
+    /// The part of a detail that names tenants. A closing parenthesis must follow it, for [#withoutTenants].
+    public static String rowsByTenant(String tenants) {
+        return BY_TENANT + tenants;
+    }
+
+    /// A detail for a reader that must not learn the names of tenants.
+    public static String withoutTenants(String detail) {
+        return detail.replaceAll(BY_TENANT + "[^)]*", "");
     }
 
     /// The details of all current alarms by name.

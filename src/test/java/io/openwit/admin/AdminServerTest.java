@@ -14,6 +14,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Alarms;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -193,6 +194,21 @@ class AdminServerTest {
         assertThat(get("/metrics", "scraper").statusCode()).isEqualTo(200);
         assertThat(get("/health/live").statusCode()).isEqualTo(200);
         assertThat(get("/health/ready").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void alarmsNameTenantsOnlyToOperatorsAndToCallersThatMayReadTheMetrics() throws Exception {
+        telemetry.alarms().raise(Alarm.WAL_ROWS_LOST, "lost (batches: 2" + Alarms.rowsByTenant("shop 9") + "); replay");
+        assertThat(get("/health/ready").body()).contains("shop 9");
+        server.close();
+        AdminConfig config = AdminConfig.of("127.0.0.1", 0, true).with(Optional.of(() -> "scraper"), Optional.empty());
+        server = new AdminServer(config, api(Optional.empty()), telemetry, threads);
+        server.start();
+
+        assertThat(get("/health/ready").body()).contains("lost (batches: 2); replay");
+        assertThat(get("/health/ready", "acme").body()).doesNotContain("shop");
+        assertThat(get("/health/ready", "scraper").body()).contains("shop 9");
+        assertThat(get("/health/ready", "root").body()).contains("shop 9");
     }
 
     @Test
