@@ -2,6 +2,8 @@ package io.openwit.loss;
 
 import io.openwit.flight.BatchLookup.Answer;
 import io.openwit.flight.BatchLookup.Wanted;
+import io.openwit.handoff.Destination;
+import io.openwit.handoff.EndpointHistory;
 import io.openwit.loss.Tally.Copy;
 import io.openwit.metastore.BatchHistory.Cursor;
 import io.openwit.metastore.BatchHistory.Listed;
@@ -41,6 +43,7 @@ final class LossScan {
     private final Logs logs;
     private final long epoch;
     private final Optional<LocalDate> firstArchived;
+    private final EndpointHistory history;
     private final LossLedger ledger;
 
     /// By follower.
@@ -64,19 +67,12 @@ final class LossScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    /// @param epoch of the node's present start
-    /// @param firstArchived see [OwnArchive#firstDay]
-    LossScan(
-            boolean isSearch,
-            Logs logs,
-            long epoch,
-            Optional<LocalDate> firstArchived,
-            Map<String, Sighting> sightings,
-            LossLedger ledger) {
+    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, Sighting> sightings, LossLedger ledger) {
         this.isSearch = isSearch;
         this.logs = logs;
-        this.epoch = epoch;
-        this.firstArchived = firstArchived;
+        epoch = node.start().epoch();
+        firstArchived = node.archive().firstDay();
+        history = node.history();
         this.sightings = sightings;
         this.ledger = ledger;
         if (isSearch) {
@@ -134,13 +130,19 @@ final class LossScan {
 
     /// The endpoint that the batch went to, under its present name; null if it has left the configuration.
     private @Nullable Sighting endpointOf(Listed batch) {
+        // Every single endpoint has the same follower, so only the history tells a moved one from a successor.
+        Optional<Destination> owner = batch.logEpoch() == logs.current()
+                ? history.ownerOf(batch.id(), batch.endPosition() - 1, batch.tenant())
+                : Optional.empty();
         Sighting named = sightings.get(batch.follower());
-        return named != null
-                ? named
-                : sightings.values().stream()
-                        .filter(each -> ledger.wasAt(batch.follower(), each.endpoint().to()))
-                        .findFirst()
-                        .orElse(null);
+        if (named != null && (owner.isEmpty() || named.isAt(owner.get()))) {
+            return named;
+        }
+        return sightings.values().stream()
+                .filter(each -> owner.map(each::isAt)
+                        .orElseGet(() -> ledger.wasAt(batch.follower(), each.endpoint().to())))
+                .findFirst()
+                .orElse(null);
     }
 
     /// The loss that the batch belongs to if storage lacks it; empty if the batch may be on its way.

@@ -196,8 +196,7 @@ public final class LossWatch implements Stepper {
             ledger.keptEnd = node.start().keptEnd();
             ledger.lostArchive = node.start().lostArchive();
         }
-        return Optional.of(
-                new LossScan(isSearch, logs.get(), node.start().epoch(), node.archive().firstDay(), sightings, ledger));
+        return Optional.of(new LossScan(isSearch, logs.get(), node, sightings, ledger));
     }
 
     /// Takes one page, and then pauses as long as that took, to leave Postgres to its other work.

@@ -1,5 +1,6 @@
 package io.openwit.loss;
 
+import io.openwit.handoff.Destination;
 import java.util.Optional;
 
 /// The state of an endpoint at one moment.
@@ -10,6 +11,10 @@ import java.util.Optional;
 record Sighting(WatchedEndpoint endpoint, Optional<String> start, boolean isCaughtUp, long acknowledged) {
     boolean answers() {
         return start.isPresent();
+    }
+
+    boolean isAt(Destination other) {
+        return endpoint.to().endpoint().isAt(other.endpoint());
     }
 
     /// Whether a batch that this endpoint lacks is not just on its way.

@@ -1,5 +1,6 @@
 package io.openwit.loss;
 
+import io.openwit.handoff.EndpointHistory;
 import io.openwit.metastore.ArchiveTables;
 import io.openwit.model.BatchId;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.logging.Logger;
 /// The ingest node whose batches a [LossWatch] looks for. Positions are in bytes since the WAL began.
 ///
 /// @param directory `node.data_dir`
+/// @param history says where the batches of the present WAL went
 /// @param options the words that a command needs to reach the endpoints, such as `--token-file` and its file
 /// @param walEnd the position up to which the WAL is forced
 /// @param inPostgres the position up to which Postgres has all batches
@@ -22,6 +24,7 @@ public record WatchedNode(
         Path directory,
         Start start,
         List<WatchedEndpoint> endpoints,
+        EndpointHistory history,
         List<String> options,
         LongSupplier walEnd,
         LongSupplier inPostgres,

@@ -238,6 +238,10 @@ final class HandoffComponent {
         }
     }
 
+    EndpointHistory history() {
+        return history;
+    }
+
     RefusedBatches letters() {
         return letters;
     }

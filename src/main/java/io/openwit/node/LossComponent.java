@@ -55,6 +55,7 @@ final class LossComponent {
                 wiring.directory().path().toAbsolutePath(),
                 start,
                 endpoints,
+                handoff.history(),
                 SenderOptions.of(
                         wiring.config(),
                         Optional.of(wiring.directory().resolve(Credentials.OWN_TOKEN_FILE)).filter(disk::exists)),

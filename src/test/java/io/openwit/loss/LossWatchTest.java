@@ -8,6 +8,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.flight.BatchLookup.Answer;
 import io.openwit.flight.BatchLookup.Wanted;
 import io.openwit.handoff.Destination;
+import io.openwit.handoff.EndpointHistory;
 import io.openwit.metastore.BatchHistory;
 import io.openwit.metastore.BatchHistory.Listed;
 import io.openwit.model.BatchId;
@@ -49,6 +50,7 @@ class LossWatchTest {
     private final FakeStorage b = new FakeStorage("b=grpc://b.example:9401");
     private final List<BatchId> letters = new ArrayList<>();
 
+    private EndpointHistory history = EndpointHistory.NONE;
     private Path disk;
     private long epoch;
     private long log;
@@ -214,6 +216,21 @@ class LossWatchTest {
         restart();
 
         assertThat(alarms().get(STORAGE_LOST)).contains("a.example:9401 lacks 30 rows");
+    }
+
+    /// The node had the single endpoint `old`, then `old` and `new`, and has the single endpoint `new`.
+    @Test
+    void anEndpointDoesNotAnswerForTheBatchesOfAnotherOneThatHadItsName() throws IOException {
+        a.to = Destination.parse("handoff=grpc://old.example:9401");
+        restart();
+        store(a, "acme", 3);
+        history = history.assuming(List.of(a.to));
+
+        a.to = Destination.parse("handoff=grpc://new.example:9401");
+        a.startWith(Set.of());
+        restart();
+
+        assertThat(alarms()).isEmpty();
     }
 
     @Test
@@ -404,8 +421,8 @@ class LossWatchTest {
                 new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
         OwnArchive archive = new OwnArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true);
         WatchedNode node = new WatchedNode(
-                disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, List.of(), () -> walEnd, () -> walEnd,
-                () -> letters, archive);
+                disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
+                () -> walEnd, () -> letters, archive);
         watch = new LossWatch(node, postgres, new FileDisk(), clocks, telemetry.alarms());
     }
 
