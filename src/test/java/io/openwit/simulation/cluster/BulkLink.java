@@ -79,7 +79,7 @@ final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
 
     /// Whether the node would answer a question at this moment.
     boolean works() {
-        return peer.isPresent() && peer.get().process().runs() && isUp();
+        return peer.isPresent() && peer.get().answers() && isUp();
     }
 
     /// A standalone member calls its own ingest node, which never counts as failing.
@@ -125,6 +125,9 @@ final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
         all.asked(header);
+        if (!works()) {
+            all.missed(to.name());
+        }
         Answer answer = new Answer();
         call((node, back) -> node.ask(header, back), answer, Optional.empty());
         return answer;

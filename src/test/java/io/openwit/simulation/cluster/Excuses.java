@@ -96,6 +96,8 @@ final class Excuses {
         if (age >= RETRY_WINDOW_NANOS) {
             return Optional.of(Twice.LATE);
         }
-        return first.sending().calmNanos() < RETRY_WINDOW_NANOS ? Optional.of(Twice.UNSEEN_DETOUR) : Optional.empty();
+        Sending original = first.sending();
+        boolean isDetour = original.calmNanos() < RETRY_WINDOW_NANOS || original.outOfReach().contains(second.node());
+        return isDetour ? Optional.of(Twice.UNSEEN_DETOUR) : Optional.empty();
     }
 }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /// Compares what storage has with what the clients have sent. A row needs one copy for each acknowledged event with its
 /// content. It may have one for each event that was sent, and one more for each of its [Excuses].
@@ -67,7 +68,7 @@ final class Oracle {
         boolean isOneEvent = requests.size() == 1 && excuses.isEmpty();
         excuses.addAll(Excuses.ofCopies(requests.getFirst().signal(), written, copies, isOneEvent));
         int surplus = copies.size() - requests.size();
-        if (copies.size() < requests.stream().filter(this::isAcknowledged).count()) {
+        if (copies.size() < leastCopies(requests)) {
             violations.add(LOST + ": " + describe(row, requests, copies, written));
         } else if (surplus > excuses.size()) {
             violations.add(TWICE + " with the excuses " + excuses + ": " + describe(row, requests, copies, written));
@@ -80,8 +81,15 @@ final class Oracle {
         }
     }
 
-    private boolean isAcknowledged(Request request) {
-        return history.attempts.get(request).stream().anyMatch(attempt -> attempt.isAccepted);
+    /// If a client has hung up before its *Accepted* and has not retried, an equal event may count as its retry.
+    /// Source: docs/durability.md, "Events that count as repeats".
+    private long leastCopies(List<Request> requests) {
+        long answered = count(requests, attempt -> attempt.isAccepted && attempt.abandonedNanos == History.NEVER);
+        return Math.max(answered, Math.min(1, count(requests, attempt -> attempt.isAccepted)));
+    }
+
+    private long count(List<Request> requests, Predicate<Attempt> ofAnyAttempt) {
+        return requests.stream().map(history.attempts::get).filter(all -> all.stream().anyMatch(ofAnyAttempt)).count();
     }
 
     private void countRecognised(Request request, List<Written> written) {

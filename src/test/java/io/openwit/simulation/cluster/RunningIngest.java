@@ -112,6 +112,11 @@ final class RunningIngest {
         return process;
     }
 
+    /// After a long pause, a process answers only when it knows that it was not replaced.
+    boolean answers() {
+        return process.runs() && node().fencing().whyNot() == null;
+    }
+
     boolean isEmpty() {
         return unanswered.isEmpty() && handoff.lagBytes() == 0;
     }
