@@ -164,8 +164,8 @@ final class LossLedger {
         lines.add("wal " + searchedLog + " " + keptEnd);
         lostArchive.ifPresent(text -> lines.add("archive " + text));
         addresses.forEach((follower, address) -> lines.add("address " + follower + " " + address));
-        checkpoints.forEach((follower, at) ->
-                lines.add("checkpoint " + follower + " " + at.epoch() + " " + at.position() + " " + at.noneBefore()));
+        checkpoints.forEach((follower, at) -> lines
+                .add("checkpoint " + follower + " " + at.epoch() + " " + at.position() + " " + at.noneBefore()));
         open.values().forEach(loss -> lines.add("open " + loss.line()));
         accepted.forEach(loss -> lines.add("accepted " + loss.line()));
         refused.forEach(batch -> lines.add("refused " + batch));

@@ -179,8 +179,8 @@ public final class LossWatch implements Stepper {
             boolean isCovered = before != null && sighting.isCoveredBy(before);
             isSearch |= sighting.answers() && !isCovered;
             if (probe.isForeign() || isCovered && sighting.isConclusive()) {
-                ledger.checkpoints.computeIfPresent(follower, (_, last) ->
-                        new Checkpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
+                ledger.checkpoints.computeIfPresent(follower,
+                        (_, last) -> new Checkpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
             }
         }
         boolean isRecount = !ledger.open.isEmpty() && now - nextRecountNanos >= 0;

@@ -208,8 +208,10 @@ class ChangedRoutesTest {
     /// The WAL of release 50c5db9 has these fingerprints, so a retry across an upgrade is recognised.
     @ParameterizedTest
     @CsvSource({
-        "true, 3, 10, EXACT_TIMES, -7135295017441945234", "true, 3, 10, KEY, 8254955453622174423", "true, 3, 1000, EXACT_TIMES, 3654928287887604650",
-        "true, 3, 1000, KEY, -5370676729071071174", "false, 1, 10, EXACT_TIMES, 8936730918650231888", "false, 1, 10, KEY, -6067409740474914813",
+        "true, 3, 10, EXACT_TIMES, -7135295017441945234", "true, 3, 10, KEY, 8254955453622174423",
+        "true, 3, 1000, EXACT_TIMES, 3654928287887604650",
+        "true, 3, 1000, KEY, -5370676729071071174", "false, 1, 10, EXACT_TIMES, 8936730918650231888",
+        "false, 1, 10, KEY, -6067409740474914813",
         "false, 1, 1000, EXACT_TIMES, 5271944954558739599"
     })
     void aLoneNodeAndASingleResourceKeepTheirFingerprints(
@@ -303,8 +305,10 @@ class ChangedRoutesTest {
 
     /// Sends a request. Afterwards [#stored] has its batches.
     private Outcome send(Form form, byte[] request, Name name, int number, boolean isAnswerLost) throws Exception {
-        @Nullable String key = name == Name.KEY ? "key " + number : null;
-        @Nullable SourceRange record = name == Name.RECORD ? new SourceRange("topic", 0, number, number) : null;
+        @Nullable
+        String key = name == Name.KEY ? "key " + number : null;
+        @Nullable
+        SourceRange record = name == Name.RECORD ? new SourceRange("topic", 0, number, number) : null;
         String source = record == null ? "grpc" : "kafka";
         stored.clear();
         try (RequestBody body = at.gateway.newBody(GatewayFixture.ACME, source)) {

@@ -130,7 +130,8 @@ class LossWatchTest {
         assertThat(alarms().get(WAL_LOST))
                 .startsWith("30 acknowledged rows never reached storage")
                 .contains("acme 20, shop 10", "from 2026-11-24T10:00:03Z to 2026-11-24T10:00:06Z", "the archive of")
-                .contains("wal replay OLD_DATA_DIR --endpoint a=grpc://a.example:9401 --endpoint b=grpc://b.example:9401`");
+                .contains(
+                        "wal replay OLD_DATA_DIR --endpoint a=grpc://a.example:9401 --endpoint b=grpc://b.example:9401`");
         a.has.addAll(waiting);
         assertThat(alarms().get(WAL_LOST)).startsWith("10 acknowledged");
         b.has.addAll(others);

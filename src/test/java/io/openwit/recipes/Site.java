@@ -86,10 +86,10 @@ final class Site implements AutoCloseable {
         Path own = directory.resolve("site").resolve(machine);
         Path output = Files.createTempFile(directory, machine, ".out");
         Process process = clean(List.of(
-                        "nsenter", "--target", Long.toString(first().pid()), "--mount", "--ipc", "--pid",
-                        "nsenter", "--net=" + own.resolve("net"), "--uts=" + own.resolve("uts"),
-                        "chroot", own.resolve("root").toString(),
-                        "bash", "-eo", "pipefail", "-c", "umask 022; cd /srv/recipe\n" + commands))
+                "nsenter", "--target", Long.toString(first().pid()), "--mount", "--ipc", "--pid",
+                "nsenter", "--net=" + own.resolve("net"), "--uts=" + own.resolve("uts"),
+                "chroot", own.resolve("root").toString(),
+                "bash", "-eo", "pipefail", "-c", "umask 022; cd /srv/recipe\n" + commands))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

@@ -82,8 +82,9 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     /// The service that tells senders which batches storage lacks. It has the same callers.
     ServerServiceDefinition definition(LookupService lookup) {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
-                .addMethod(BatchLookup.METHOD, (call, headers) ->
-                        sender(call, headers).isPresent() ? lookup.serve(call) : new ServerCall.Listener<>() {})
+                .addMethod(BatchLookup.METHOD,
+                        (call, headers) -> sender(call, headers).isPresent() ? lookup.serve(call)
+                                : new ServerCall.Listener<>() {})
                 .build();
     }
 

@@ -109,7 +109,7 @@ final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
         call((node, back) -> node.append(sent, sending, back), answer, NO_ANSWER);
         Outcome outcome = gateway.turns().await(answer, NO_ANSWER);
         switch (outcome) {
-            case Outcome.Accepted _, Outcome.Rejected _ -> health.answered();
+            case Outcome.Accepted _,Outcome.Rejected _ -> health.answered();
             case Outcome.Throttled _ -> {
                 all.failed(batch);
                 around.history().count(History.BATCH_REFUSED);

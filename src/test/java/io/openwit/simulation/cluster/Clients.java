@@ -117,11 +117,11 @@ final class Clients {
         private void answered(Outcome outcome) {
             switch (outcome) {
                 case Outcome.Accepted accepted when accepted.rejected() == 0 -> attempt.isAccepted = true;
-                case Outcome.Throttled _, Outcome.Unavailable _ -> {
+                case Outcome.Throttled _,Outcome.Unavailable _ -> {
                     attempt.refusedNanos = timeline.now();
                     history.count(History.REQUEST_REFUSED);
                 }
-                case Outcome.Accepted _, Outcome.Rejected _ ->
+                case Outcome.Accepted _,Outcome.Rejected _ ->
                     throw new AssertionError(request + " is valid, and was answered " + outcome);
             }
             if (isOver) {
