@@ -50,11 +50,7 @@ public final class RestoreShare {
         List<Destination> known = history.endpoints();
         List<FlightEndpoint> own = new ArrayList<>(List.of(address));
         if (name.isPresent()) {
-            own.add(known.stream()
-                    .filter(endpoint -> endpoint.name().equals(name.get()))
-                    .findFirst()
-                    .orElseThrow(() -> notAmong(known, name.get()))
-                    .endpoint());
+            own.add(addressOf(known, name.get()).orElseThrow(() -> notAmong(known, name.get())));
         } else if (history.hadSeveral() && known.stream().noneMatch(endpoint -> endpoint.endpoint().isAt(address))) {
             known.stream().map(Destination::endpoint).filter(address::isAliasOf).forEach(own::add);
             if (own.size() == 1) {
@@ -65,6 +61,11 @@ public final class RestoreShare {
             }
         }
         return new RestoreShare(history, own, name.isEmpty() && !history.hadSeveral(), warnings);
+    }
+
+    /// The address of the latest endpoint with this name.
+    private static Optional<FlightEndpoint> addressOf(List<Destination> known, String name) {
+        return known.stream().filter(endpoint -> endpoint.name().equals(name)).findFirst().map(Destination::endpoint);
     }
 
     private static IllegalArgumentException notAmong(List<Destination> known, String endpoint) {
@@ -136,15 +137,23 @@ public final class RestoreShare {
     public List<String> leftOut() {
         List<String> lines = new ArrayList<>();
         ofOthers.forEach((owner, batches) -> lines.add(batches + " batches that belong to the endpoint " + owner
-                + (history.isInUse(owner.endpoint())
-                        ? ""
-                        : ", which has left the node's list; if this endpoint takes its place, write --endpoint "
-                                + owner.name() + "=" + own.getFirst())));
+                + (history.isInUse(owner.endpoint()) ? "" : ", which has left the node's list" + takeOver(owner))));
         if (unknown > 0) {
             lines.add(unknown + " batches of which the archive does not say which endpoint they belong to; the last"
                     + " arrived at " + Instant.ofEpochSecond(0, lastUnknownNanos) + ". Repeat the command with"
                     + " --assume-endpoints and the endpoints that the node had at that time");
         }
         return lines;
+    }
+
+    /// Says how to send the batches of a removed endpoint. A later endpoint may have taken one of its names.
+    private String takeOver(Destination removed) {
+        List<Destination> known = history.endpoints();
+        return known.stream()
+                .map(Destination::name)
+                .filter(name -> addressOf(known, name).filter(removed.endpoint()::isAt).isPresent())
+                .findFirst()
+                .map(name -> "; if this endpoint takes its place, write --endpoint " + name + "=" + own.getFirst())
+                .orElse("; only --all sends them");
     }
 }

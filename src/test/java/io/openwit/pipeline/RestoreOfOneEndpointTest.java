@@ -62,6 +62,18 @@ class RestoreOfOneEndpointTest {
     }
 
     @Test
+    void aRemovedEndpointIsOfferedUnderANameThatNoLaterOneHasTaken() throws Exception {
+        Path copy = copy("archive");
+        Path file = copy.resolve("archive/endpoints.txt");
+        Files.writeString(file, Files.readString(file).replaceAll("crc32c .*", "n1 9 9 999999 handoff=" + url(b)));
+
+        assertThat(restore(b, copy, "--endpoint", url(b)).ended.out())
+                .contains("write --endpoint a=" + url(b))
+                .doesNotContain("write --endpoint handoff=");
+        assertThat(restore(b, copy, "--endpoint", "a=" + url(b)).batches).hasSize(2 * TENANTS);
+    }
+
+    @Test
     void aCopyWithoutTheWalKnowsTheEndpoints() throws Exception {
         assertThat(restore(b, copy("archive").resolve("archive"), "--endpoint", url(b)).batches).isEqualTo(ofB);
     }
