@@ -2,10 +2,8 @@ package io.openwit.archive;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.UniqueRows;
-import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
@@ -45,16 +43,14 @@ import org.jspecify.annotations.Nullable;
 /// and read again is recognised by its id and not written twice.
 ///
 /// If the disk fails, only unforced data is lost. The archive closes the day, rewinds the follower and retries after a
-/// pause, with alarm `archive-failing`.
+/// pause ([ArchiveStall]).
 ///
-/// With `archive.on_lag: gap` a lagging archive does not hold up the WAL indefinitely. If it is more than
-/// `archive.max_lag_bytes` behind, it skips all but the last half of that. If it cannot write at all and the WAL runs
-/// out of room, it skips the oldest segment. Each skipped part is recorded as an [ArchiveGap], whose file is forced
-/// before the position advances, with alarm `archive-gap`.
+/// [GapPolicy] decides when a lagging archive skips a part of the WAL. Each skipped part is recorded as an
+/// [ArchiveGap], whose file is forced before the position advances, with alarm `archive-gap`.
 ///
 /// [ArchiveCompaction] compacts past days in small steps, while no batches are waiting.
 ///
-/// Owned by the thread that steps it, except for [#archivedBytes].
+/// Owned by the thread that steps it, except for [#archivedBytes] and [#isStalled].
 public final class Archive implements Stepper, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Archive.class.getName());
     private static final String NAME = "archive";
@@ -79,13 +75,6 @@ public final class Archive implements Stepper, AutoCloseable {
     private static final int FRAMES_PER_STEP = 64;
     private static final int FRAMES_PER_COMMIT = 65_536;
 
-    /// After this many consecutive failures the archive may skip data to free room in the WAL. Before that, only a lag
-    /// above [ArchiveConfig#maxLagBytes] causes a gap. The failures take some seconds.
-    private static final int FAILURES_FOR_GAP = 5;
-
-    /// Minimum time between two gaps, so that the WAL can recycle the freed segments first.
-    private static final long GAP_PAUSE_NANOS = SECOND_NANOS / 5;
-
     /// How often the lag is checked while the archive waits after a failure.
     private static final long LOOK_NANOS = SECOND_NANOS / 10;
 
@@ -93,11 +82,12 @@ public final class Archive implements Stepper, AutoCloseable {
     private final Follower follower;
     private final Disk disk;
     private final Clocks clocks;
-    private final RandomGenerator random;
     private final Telemetry telemetry;
     private final ArchiveRetention retention;
     private final ArchiveCompaction compaction;
     private final ArchiveGaps gaps;
+    private final ArchiveStall stall;
+    private final GapPolicy gapPolicy;
     private final UniqueRows uniqueRows = new UniqueRows();
 
     private final Wakeup pause = new Wakeup();
@@ -123,23 +113,11 @@ public final class Archive implements Stepper, AutoCloseable {
     /// The time of the last retention run, by the WAL's clock.
     private long retentionNanos = Long.MIN_VALUE / 2;
 
-    /// Whether the current day alone has reached the archive's size limit. Until the next day the archive takes no
-    /// batches. `archive.on_lag` decides whether they are skipped or kept in the WAL, as after a disk failure.
-    private boolean full;
-
     private boolean pastDaysNoted;
     private long compactAtNanos;
     private boolean compactionFailed;
     private long commitAtNanos;
     private long nextCommitNanos;
-    private int failures;
-    private long retryAtNanos;
-
-    /// The smallest lag since startup, in bytes.
-    private long leastLag = Long.MAX_VALUE;
-
-    /// Monotonic time of the last gap.
-    private long gapNanos;
     private volatile long archivedBytes;
 
     /// @param follower follower of the WAL with the name `archive`, which reads rows; owned by this object
@@ -155,19 +133,18 @@ public final class Archive implements Stepper, AutoCloseable {
         this.follower = follower;
         this.disk = disk;
         this.clocks = clocks;
-        this.random = random;
         this.telemetry = telemetry;
         retention = new ArchiveRetention(config, disk, telemetry.alarms());
         compaction = new ArchiveCompaction(config, disk, telemetry, this::damaged);
         gaps = new ArchiveGaps(config.dir(), disk, clocks, telemetry.alarms());
+        stall = new ArchiveStall(config, clocks, random, telemetry.alarms());
+        gapPolicy = new GapPolicy(config, follower, stall, clocks);
         readTo = follower.durable();
         advanced = readTo;
         archivedBytes = readTo.bytes();
-        retryAtNanos = clocks.monotonicNanos();
-        commitAtNanos = retryAtNanos;
-        nextCommitNanos = retryAtNanos;
-        compactAtNanos = retryAtNanos;
-        gapNanos = retryAtNanos;
+        commitAtNanos = clocks.monotonicNanos();
+        nextCommitNanos = commitAtNanos;
+        compactAtNanos = commitAtNanos;
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -189,18 +166,23 @@ public final class Archive implements Stepper, AutoCloseable {
         return archivedBytes;
     }
 
+    /// Whether the archive takes no batches, because it is full or its disk fails repeatedly. Thread-safe.
+    public boolean isStalled() {
+        return stall.isStalled();
+    }
+
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
         boolean worked = false;
         try {
-            boolean due = now - retryAtNanos >= 0;
+            boolean due = stall.pauseNanos(now) == 0;
             if (due && leaving == null) {
                 worked = work(now);
             }
             // Checked after the work, and also during a pause, because the WAL continues to grow. Unforced batches are
             // committed first.
-            if (leaving == null ? !uncommitted && tooFarBehind() : due) {
+            if (leaving == null ? !uncommitted && gapPolicy.isGapDue() : due) {
                 leaveGap();
                 worked = true;
             }
@@ -216,14 +198,14 @@ public final class Archive implements Stepper, AutoCloseable {
 
     private boolean work(long now) throws IOException {
         // If opening the day has failed, retention runs first, because the cause may be a full disk.
-        if (state == null && (failures == 0 || !isRetentionDue())) {
+        if (state == null && (!stall.isFailing() || !isRetentionDue())) {
             recover();
         }
         // Runs only after a commit, so that the archive makes progress even with a very small size limit.
         if (!uncommitted && isRetentionDue()) {
             retain();
         }
-        int followed = full ? 0 : follow(now);
+        int followed = stall.isFull() ? 0 : follow(now);
         if (uncommitted && isCommitDue(now)) {
             commit();
             long done = clocks.monotonicNanos();
@@ -239,7 +221,7 @@ public final class Archive implements Stepper, AutoCloseable {
         return due && now - nextCommitNanos >= 0
                 || uncommittedBytes >= MOST_COMMIT_BYTES * COMMIT_BYTES
                 || uncommittedBatches.size() >= FRAMES_PER_COMMIT
-                || tooFarBehind();
+                || gapPolicy.isGapDue();
     }
 
     /// Retention runs when the archive exceeds its size limit, when a new day begins, and at regular intervals. It also
@@ -248,7 +230,7 @@ public final class Archive implements Stepper, AutoCloseable {
         long now = follower.nowNanos();
         return now - retentionNanos >= RETENTION_NANOS
                 || Math.floorDiv(now, DAY_NANOS) != Math.floorDiv(retentionNanos, DAY_NANOS)
-                || !full && retention.bytes() + bytesSinceRetention > config.maxBytes();
+                || !stall.isFull() && retention.bytes() + bytesSinceRetention > config.maxBytes();
     }
 
     private void retain() throws IOException {
@@ -261,15 +243,7 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         bytesSinceRetention = 0;
         retentionNanos = now;
-        full = retention.bytes() > config.maxBytes();
-        if (full) {
-            telemetry.alarms().raise(Alarm.ARCHIVE_FULL,
-                    "the current day alone has " + retention.bytes() + " bytes, and "
-                            + "archive.retention.max_bytes is " + config.maxBytes()
-                            + ": the archive takes no more batches until the next UTC day");
-        } else {
-            telemetry.alarms().clear(Alarm.ARCHIVE_FULL);
-        }
+        stall.retained(retention.bytes());
         gaps.say();
     }
 
@@ -313,10 +287,10 @@ public final class Archive implements Stepper, AutoCloseable {
         if (uncommitted) {
             wait = Math.min(wait, Math.max(0, Math.max(commitAtNanos - now, nextCommitNanos - now)));
         }
-        if (now - retryAtNanos < 0) {
+        if (stall.pauseNanos(now) > 0) {
             // During this pause no batches are read; only the lag is checked.
-            pause.await(Math.min(Math.min(maxNanos, LOOK_NANOS), retryAtNanos - now));
-        } else if (full) {
+            pause.await(Math.min(Math.min(maxNanos, LOOK_NANOS), stall.pauseNanos(now)));
+        } else if (stall.isFull()) {
             pause.await(Math.min(wait, LOOK_NANOS));
         } else {
             follower.awaitMore(wait);
@@ -360,7 +334,8 @@ public final class Archive implements Stepper, AutoCloseable {
             LocalDate date = note.day();
             if (date != null) {
                 compaction.dayGoesOn(date);
-                day = ArchiveDay.open(config, disk, date, note.catalogueBytes(), last, failures == 0, this::damaged);
+                day = ArchiveDay.open(
+                        config, disk, date, note.catalogueBytes(), last, !stall.isFailing(), this::damaged);
                 isRebuilt = note.catalogueBytes() > 0 && day.catalogueBytes() != note.catalogueBytes();
             }
         } catch (IOException | RuntimeException e) {
@@ -389,37 +364,13 @@ public final class Archive implements Stepper, AutoCloseable {
         }
     }
 
-    /// Whether the archive must skip data. It must if its lag is too large, or if it takes no batches and the WAL runs
-    /// out of room.
-    private boolean tooFarBehind() {
-        long lag = follower.lagBytes();
-        leastLag = Math.min(leastLag, lag);
-        return config.onLag() == OnLag.GAP
-                && (isTooMuch(lag)
-                        || takesNothing()
-                                && clocks.monotonicNanos() - gapNanos >= GAP_PAUSE_NANOS
-                                && follower.heldUpTo() > 0);
-    }
-
-    private boolean takesNothing() {
-        return failures >= FAILURES_FOR_GAP || full;
-    }
-
-    /// After a start the lag may already be too large, for example if the position was lost. That alone causes no gap,
-    /// as long as the archive is catching up.
-    private boolean isTooMuch(long lag) {
-        return lag > config.maxLagBytes()
-                && (takesNothing() || lag - leastLag >= config.maxLagBytes() / 2 || follower.heldUpTo() > 0);
-    }
-
-    /// Skips the backlog, except for the last half of `maxLagBytes`. Called when no batches wait for a force, or after
-    /// a failure that discarded them.
+    /// Skips the part of the WAL that [GapPolicy] names. Called when no batches wait for a force, or after a failure
+    /// that discarded them.
     private void leaveGap() throws IOException {
         ArchiveGap gap = leaving;
         if (gap == null) {
             long first = follower.durable().bytes();
-            long lag = follower.lagBytes();
-            long end = isTooMuch(lag) ? first + lag - config.maxLagBytes() / 2 : follower.heldUpTo();
+            long end = gapPolicy.gapEnd(first);
             if (end <= first || end < advanced.bytes()) {
                 return;
             }
@@ -431,7 +382,7 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         follower.commit();
         leaving = null;
-        gapNanos = clocks.monotonicNanos();
+        gapPolicy.gapLeft();
         gaps.add(gap);
         readTo = advanced;
         archivedBytes = follower.durable().bytes();
@@ -519,7 +470,7 @@ public final class Archive implements Stepper, AutoCloseable {
             note(date, 0);
         }
         ArchiveDay opened = ArchiveDay.open(
-                config, disk, date, fresh ? 0 : ArchiveDay.ALL, sureLast, failures == 0, this::damaged);
+                config, disk, date, fresh ? 0 : ArchiveDay.ALL, sureLast, !stall.isFailing(), this::damaged);
         day = opened;
         note(date, opened.catalogueBytes());
         return opened;
@@ -558,19 +509,12 @@ public final class Archive implements Stepper, AutoCloseable {
         uncommittedBatches.forEach(batch -> telemetry.followed(NAME, batch.id, batch.arrivalNanos));
         uncommittedBatches.clear();
         telemetry.metrics().followerLagBytes.labelValues(NAME).set(follower.lagBytes());
-        if (failures > 0) {
-            failures = 0;
-            telemetry.alarms().clear(Alarm.ARCHIVE_FAILING);
-        }
+        stall.succeeded();
     }
 
     private void failed(Throwable e) {
         forget();
-        retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(failures++, random);
-        telemetry
-                .alarms()
-                .raise(Alarm.ARCHIVE_FAILING,
-                        config.dir() + ": " + e.getMessage() + "; batches stay in the WAL and are retried");
+        stall.failed(e);
     }
 
     /// Closes the files and discards unforced data, which is read from the WAL again.
