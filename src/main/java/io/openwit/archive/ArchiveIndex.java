@@ -59,12 +59,9 @@ public final class ArchiveIndex implements Stepper {
     /// change, and are read from the start when they do.
     private @Nullable Followed newest;
 
-    /// Length of the newest day's catalogue when its last entry was last found incomplete.
-    private long cutBytes = -1;
-
     private long nextLookNanos;
 
-    /// @param catalogueBytes length of the day's catalogue
+    /// @param catalogueBytes end of the last catalogue entry that Postgres has
     private record Told(long catalogueBytes, Total total) {}
 
     /// A day whose catalogue is read incrementally.
@@ -187,28 +184,31 @@ public final class ArchiveIndex implements Stepper {
         return days;
     }
 
-    /// @param damaged receives the day if its catalogue cannot be read to the end
+    /// @param damaged receives the day if its catalogue is damaged
     /// @return whether anything was written to Postgres
     private boolean tell(LocalDate day, boolean isNewest, List<LocalDate> damaged) throws IOException {
         Path folder = dir.resolve(DayFiles.folderOf(day));
         Told before = told.get(day);
         Followed followed = newest;
-        long bytes;
+        long whole;
         try (DiskFile file = disk.openForReading(folder.resolve(CatalogueFormat.NAME))) {
-            bytes = file.size();
-            if (before != null && before.catalogueBytes == bytes) {
+            if (before != null && before.catalogueBytes == file.size()) {
                 return false;
             }
+            // Judged before the length is read, so that the length includes everything that the note covers.
+            ArchiveReader.Judged judged = new ArchiveReader(disk, dir).judged(day);
+            // Entries of the current day beyond its forced length can still be withdrawn.
+            long bytes = judged.sure() > 0 ? Math.min(judged.sure(), file.size()) : file.size();
             if (followed == null || !followed.day.equals(day) || !isContinued(file, followed)) {
                 followed = new Followed(day);
             }
-            long whole = CatalogueReader.read(file, followed.lastAt, bytes, followed::add);
-            if (whole < bytes) {
-                // The last entry of the newest day can be incomplete for a short time, while it is being written.
-                if (!isNewest || cutBytes == bytes) {
-                    damaged.add(day);
-                }
-                cutBytes = isNewest ? bytes : cutBytes;
+            whole = CatalogueReader.read(file, followed.lastAt, bytes, followed::add);
+            // An incomplete entry that was never forced is no damage: it is being written, or the disk is full.
+            if (whole < bytes && !judged.whole(new DayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
+                damaged.add(day);
+                return false;
+            }
+            if (before != null && before.catalogueBytes == whole) {
                 return false;
             }
         } catch (NoSuchFileException _) {
@@ -221,7 +221,7 @@ public final class ArchiveIndex implements Stepper {
         tell(followed, folder);
         Collection<Listed> files = followed.catalogue.files();
         long rows = files.stream().mapToLong(file -> file.rows).sum();
-        told.put(day, new Told(bytes, new Total(files.size(), rows)));
+        told.put(day, new Told(whole, new Total(files.size(), rows)));
         return true;
     }
 

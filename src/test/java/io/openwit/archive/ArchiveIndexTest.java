@@ -27,6 +27,7 @@ import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
@@ -217,6 +218,37 @@ class ArchiveIndexTest {
         lookAgain();
         assertThat(telemetry.alarms().standing()).isEmpty();
         assertAgrees();
+    }
+
+    @Test
+    void anEntryThatAFullDiskHasTornIsNoDamage() throws Exception {
+        wal.append(TestBatches.logs(ACME, "forced"));
+        bringUpToDate();
+        archive.close();
+        FaultDisk disk = new FaultDisk();
+        archive = new Archive(config(), wal.follower("archive", true), disk, clocks, new Random(1), telemetry);
+        disk.fillUp(CatalogueFormat.NAME::equals);
+        wal.append(TestBatches.logs(ACME, "torn"));
+
+        bringUpToDate();
+
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-failing");
+        assertAgrees();
+        disk.fillUp(name -> false);
+        bringUpToDate();
+        assertThat(rows("select sum(rows) from openwit_archive_files")).containsExactly("2");
+    }
+
+    @Test
+    void damageInTheForcedPartOfTheCurrentCatalogueIsReported() throws Exception {
+        fill(2);
+        Path catalogue = dir.resolve("day=2026-11-24").resolve(CatalogueFormat.NAME);
+        byte[] bytes = Files.readAllBytes(catalogue);
+        Files.write(catalogue, Arrays.copyOf(bytes, bytes.length - 1));
+
+        lookAgain();
+
+        assertThat(telemetry.alarms().standing().get("archive-index-behind")).contains("damaged: [2026-11-24]");
     }
 
     @Test
