@@ -168,7 +168,7 @@ public final class Follower {
     }
 
     /// If the WAL runs out of room and only this follower is in the way: the position that it must pass to free a
-    /// segment. Otherwise 0. Thread-safe.
+    /// segment. Otherwise 0, also if passing it would give the WAL no room. Thread-safe.
     public long heldUpTo() {
         return followers.heldUpTo(this);
     }

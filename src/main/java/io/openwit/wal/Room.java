@@ -76,16 +76,34 @@ final class Room {
 
     /// The position that followers must pass to make room: the end of the oldest segment with rows.
     ///
-    /// @return 0 if another segment can be had anyway, or if the oldest one is still open
+    /// @return 0 if another segment can be had anyway, if the oldest one cannot be recycled yet, or if other files fill
+    ///     the volume so far that recycling cannot restore the reserve
     long wanted() {
-        if (freeSpace.bytes() >= segments.config().reserveBytes() && canHaveSegment()) {
+        long missing = segments.config().reserveBytes() - freeSpace.bytes();
+        if (missing <= 0 ? canHaveSegment() : missing > bytesFreedByRecycling()) {
             return 0;
         }
         for (Segment segment : segments.oldestFirst()) {
             if (segment.hasRows()) {
-                return segment.closed() ? segment.end() : 0;
+                return segment.closed() && segment.hasHeads() ? segment.end() : 0;
             }
         }
         return 0;
+    }
+
+    /// Bytes that the volume gains if all closed segments are recycled. A segment that becomes a spare frees nothing.
+    private long bytesFreedByRecycling() {
+        int sparesToKeep = Spares.MAX_SPARES - spares.count();
+        long freed = 0;
+        for (Segment segment : segments.oldestFirst()) {
+            if (segment.closed() && segment.hasRows()) {
+                if (sparesToKeep > 0 && segment.roomBytes() == segments.config().segmentBytes()) {
+                    sparesToKeep--;
+                } else {
+                    freed += segment.roomBytes();
+                }
+            }
+        }
+        return freed;
     }
 }
