@@ -53,7 +53,9 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the thread that steps it, except for [#archivedBytes] and [#isStalled].
 public final class Archive implements Stepper, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Archive.class.getName());
-    private static final String NAME = "archive";
+
+    /// Name of the archive's follower of the WAL.
+    public static final String NAME = "archive";
 
     /// Name of the file that holds the [ArchiveNote].
     static final String STATE = "state";
@@ -185,6 +187,10 @@ public final class Archive implements Stepper, AutoCloseable {
             if (leaving == null ? !uncommitted && gapPolicy.isGapDue() : due) {
                 leaveGap();
                 worked = true;
+            }
+            // A full archive commits no batches, so a step without a failure shows that the disk works.
+            if (due && stall.isFull()) {
+                stall.succeeded();
             }
         } catch (IOException e) {
             failed(e);

@@ -173,10 +173,10 @@ final class IngestComponent {
             } catch (IOException e) {
                 LOG.warning("the batches that the archive missed while it was off cannot be recorded as a gap: " + e);
             }
-            archive = archive(disk, follower("archive", true));
+            archive = archive(disk, follower(Archive.NAME, true));
         } else {
             archive = null;
-            wal.followers().release("archive");
+            wal.followers().release(Archive.NAME);
         }
         Follower toPostgres = follower("metastore", false);
         metastore = metastore(toPostgres, hadWal);
@@ -370,20 +370,23 @@ final class IngestComponent {
     private void awaitFollowers() {
         long end = wiring.clocks().monotonicNanos() + wiring.stopTimeout().toNanos();
         try {
-            while (followers.stream().anyMatch(follower -> follower.lagBytes() > 0)) {
-                if (wiring.clocks().monotonicNanos() - end >= 0) {
-                    followers.stream()
-                            .filter(follower -> follower.lagBytes() > 0)
-                            .forEach(follower -> LOG.log(
-                                    Level.INFO,
-                                    "follower continues at the next start: follower={0} lag_bytes={1}",
-                                    new Object[] {follower.name(), follower.lagBytes()}));
-                    return;
-                }
+            while (followers.stream().anyMatch(this::isWorthWaitingFor) && wiring.clocks().monotonicNanos() - end < 0) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        followers.stream()
+                .filter(follower -> follower.lagBytes() > 0)
+                .forEach(follower -> LOG.log(
+                        Level.INFO,
+                        "follower continues at the next start: follower={0} lag_bytes={1}",
+                        new Object[] {follower.name(), follower.lagBytes()}));
+    }
+
+    /// A stalled archive needs an operator or the next day, so a stop does not wait for it.
+    private boolean isWorthWaitingFor(Follower follower) {
+        boolean isStalled = archive != null && follower.name().equals(Archive.NAME) && archive.isStalled();
+        return follower.lagBytes() > 0 && !isStalled;
     }
 }

@@ -58,6 +58,7 @@ class ArchiveGapTest {
     /// WAL positions of the batches.
     private final List<Long> appended = new ArrayList<>();
 
+    private long reserveBytes;
     private Path dir;
     private Wal wal;
     private Follower observer;
@@ -109,9 +110,7 @@ class ArchiveGapTest {
 
     @Test
     void aLogThatIsFullBeforeTheArchiveIsTooFarBehindGoesOnAsWell() throws Exception {
-        archive.close();
-        wal.close();
-        start(OnLag.GAP, 1L << 40);
+        restart(OnLag.GAP, 1L << 40);
         disk.failWrites(name -> name.endsWith(".arrows"));
 
         append(BATCHES);
@@ -122,6 +121,82 @@ class ArchiveGapTest {
         assertThat(ArchiveGap.list(disk, dir)).isNotEmpty();
         assertEveryBatchIsArchivedOrInAGap();
         assertThat(ArchiveGap.list(disk, dir)).allSatisfy(gap -> assertThat(gap.bytes()).isLessThanOrEqualTo(SEGMENT));
+    }
+
+    /// The restart closes the segment that holds the archive's backlog.
+    @Test
+    void nothingIsSkippedIfRecyclingCannotRestoreTheReserve() throws Exception {
+        reserveBytes = 4 * SEGMENT;
+        disk.failWrites(name -> name.endsWith(".arrows"));
+        append(1);
+        disk.usableBytes(0);
+        restart(OnLag.GAP, MAX_LAG);
+
+        run();
+
+        assertThat(ArchiveGap.list(disk, dir)).isEmpty();
+        disk.usableBytes(1 << 30);
+        disk.failWrites(name -> false);
+        run();
+        assertThat(archivedPositions()).containsExactlyElementsOf(appended);
+    }
+
+    @Test
+    void theOldestSegmentsAreSkippedIfRecyclingRestoresTheReserve() throws Exception {
+        reserveBytes = 4 * SEGMENT;
+        restart(OnLag.GAP, 1L << 40);
+        disk.failWrites(name -> name.endsWith(".arrows"));
+        append(40);
+        assertThat(ArchiveGap.list(disk, dir)).isEmpty();
+
+        disk.usableBytes(reserveBytes - 1);
+        run();
+
+        assertThat(ArchiveGap.list(disk, dir)).isNotEmpty();
+    }
+
+    @Test
+    void aSegmentThatCannotBeRecycledWithoutItsHeadsFileIsNotSkipped() throws Exception {
+        restart(OnLag.GAP, 1L << 40);
+        disk.fillUp(name -> name.endsWith(".arrows") || name.equals("heads.tmp"));
+        assertThatThrownBy(() -> append(BATCHES)).isInstanceOf(WalFullException.class);
+
+        run();
+
+        assertThat(ArchiveGap.list(disk, dir)).isEmpty();
+    }
+
+    @Test
+    void aFullArchiveIsNotFailingOnceItCanRecordItsGap() throws Exception {
+        archive.close();
+        ArchiveConfig config = ArchiveConfig.at(dir, 1).withLag(MAX_LAG, OnLag.GAP);
+        archive = new Archive(config, follower, disk, clocks, random, telemetry);
+        append(1);
+        run();
+        disk.fillUp(name -> name.contains(".json"));
+        appendUntilBehind();
+        run();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-full", "archive-failing");
+
+        disk.fillUp(name -> false);
+        run();
+
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("archive-full", "archive-gap");
+    }
+
+    @Test
+    void anArchiveIsStalledOnlyWhileItFailsRepeatedly() throws Exception {
+        disk.fillUp(name -> name.endsWith(".arrows"));
+        append(1);
+        assertThat(telemetry.alarms().standing()).containsKey("archive-failing");
+        assertThat(archive.isStalled()).as("after one failure").isFalse();
+
+        run();
+        assertThat(archive.isStalled()).isTrue();
+
+        disk.fillUp(name -> false);
+        run();
+        assertThat(archive.isStalled()).isFalse();
     }
 
     @Test
@@ -144,9 +219,7 @@ class ArchiveGapTest {
 
     @Test
     void withBackpressureTheLogFillsUpAndNothingIsLeftOut() throws Exception {
-        archive.close();
-        wal.close();
-        start(OnLag.BACKPRESSURE);
+        restart(OnLag.BACKPRESSURE, MAX_LAG);
         disk.failWrites(name -> name.endsWith(".arrows"));
 
         boolean full = false;
@@ -246,9 +319,7 @@ class ArchiveGapTest {
     /// The archive may be new, or may have lost its position.
     @Test
     void anArchiveThatBeginsFarBehindAndComesOnLeavesNothingOut() throws Exception {
-        archive.close();
-        wal.close();
-        start(OnLag.GAP, 64 << 10);
+        restart(OnLag.GAP, 64 << 10);
         for (int i = 0; i < 30; i++) {
             appendOne();
         }
@@ -304,8 +375,14 @@ class ArchiveGapTest {
 
     private Wal wal() throws IOException {
         WalConfig config = new WalConfig(
-                data.resolve("wal"), new NodeId("n1"), SEGMENT, MAX_LOG, 0, true, Duration.ofHours(1));
+                data.resolve("wal"), new NodeId("n1"), SEGMENT, MAX_LOG, reserveBytes, true, Duration.ofHours(1));
         return Wal.open(config, disk, clocks, random, telemetry, () -> 0);
+    }
+
+    private void restart(OnLag onLag, long maxLag) throws IOException {
+        archive.close();
+        wal.close();
+        start(onLag, maxLag);
     }
 
     private void start(OnLag onLag) throws IOException {
