@@ -135,6 +135,9 @@
     <dependency>
       <groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.12</version>
     </dependency>
+    <dependency>
+      <groupId>com.fulcrumgenomics</groupId><artifactId>jlibdeflate</artifactId><version>0.1.0</version>
+    </dependency>
 
     <!-- Membership. It sends over a transport of our own, so it needs no Netty. -->
     <dependency>
@@ -338,7 +341,7 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- Three libraries come only with the native code of all platforms. The package gets copies for Linux on x86-64. -->
+      <!-- Four libraries come only with the native code of all platforms. The package gets copies for Linux on x86-64. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version>
         <executions>

@@ -20,6 +20,7 @@
     <delete dir="${copies}"/>
     <mkdir dir="${copies}"/>
     <one-platform jar="${at.yawk.lz4:lz4-java:jar}" keep="**/linux/amd64/*.so"/>
+    <one-platform jar="${com.fulcrumgenomics:jlibdeflate:jar}" keep="**/linux-x86_64/*.so"/>
     <one-platform jar="${org.apache.arrow:arrow-c-data:jar}" keep="**/x86_64/*.so"/>
     <one-platform jar="${org.xerial.snappy:snappy-java:jar}" keep="**/Linux/x86_64*/*.so"/>
   </target>

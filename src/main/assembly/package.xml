@@ -31,6 +31,7 @@
       <!-- See one-platform.xml. -->
       <excludes>
         <exclude>at.yawk.lz4:lz4-java</exclude>
+        <exclude>com.fulcrumgenomics:jlibdeflate</exclude>
         <exclude>org.apache.arrow:arrow-c-data</exclude>
         <exclude>org.xerial.snappy:snappy-java</exclude>
       </excludes>

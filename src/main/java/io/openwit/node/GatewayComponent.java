@@ -17,6 +17,7 @@ import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
 import io.openwit.reload.MistakenFileException;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.source.Libdeflate;
 import io.openwit.source.grpc.GrpcConfig;
 import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.HttpConfig;
@@ -141,6 +142,9 @@ final class GatewayComponent {
 
     /// Opens the doors for clients.
     void openDoors() throws CommandException {
+        if (grpc != null || http != null) {
+            Libdeflate.prepare();
+        }
         OtlpGrpcServer grpcServer = grpc;
         if (grpcServer != null) {
             int port = wiring.get(ConfigKeys.GRPC_PORT);

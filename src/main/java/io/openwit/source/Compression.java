@@ -1,5 +1,6 @@
 package io.openwit.source;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -18,6 +19,10 @@ public enum Compression {
     /// Frames with independent blocks, as the Collector writes them. Reading takes up to 8 MiB of the heap, because a
     /// block has up to 4 MiB.
     LZ4("lz4");
+
+    /// The largest compressed body that is decompressed in one step. The step cannot be interrupted, so this limits how
+    /// long it holds its thread, and the garbage collector unless that is G1.
+    public static final int MAX_WHOLE_BYTES = 1 << 21;
 
     private static final Compression[] ALL = values();
 
@@ -53,5 +58,20 @@ public enum Compression {
             case SNAPPY_FRAMED -> new LibraryInput(in, "framed snappy", SnappyFrames::open);
             case LZ4 -> new LibraryInput(in, "lz4 with independent blocks", LZ4FrameInputStream::new);
         };
+    }
+
+    /// Whether a body of up to [#MAX_WHOLE_BYTES] is decompressed faster from an array than from a stream.
+    public boolean isFasterWhole() {
+        return this == GZIP && Libdeflate.isLoaded();
+    }
+
+    /// As [#decompress(InputStream)], for a body that has arrived completely. It is fastest if the first read has room
+    /// for [InputStream#available] bytes. That number is the sender's claim, and the reader has to limit it.
+    ///
+    /// @param packed has the body from 0 to `length`; borrowed until the stream is closed
+    public InputStream decompress(byte[] packed, int length) throws IOException {
+        return isFasterWhole() && length <= MAX_WHOLE_BYTES
+                ? new WholeGzipInput(packed, length)
+                : decompress(new ByteArrayInputStream(packed, 0, length));
     }
 }

@@ -41,6 +41,7 @@ class ArchitectureTest {
             Map.entry("io.grpc", List.of("tls", "source.grpc", "bulk", "flight", "handoff", "storage", "load")),
             Map.entry("com.google.protobuf", List.of("otlp", "bulk", "flight", "load")),
             Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
+            Map.entry("com.fulcrumgenomics", List.of("source")),
             Map.entry("io.scalecube", List.of("control.gossip")),
             Map.entry("java.sql", List.of("metastore", "storage")),
             Map.entry("org.duckdb", List.of("storage.sql")),

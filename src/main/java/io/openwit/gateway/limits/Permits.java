@@ -109,6 +109,10 @@ public final class Permits {
         sample();
     }
 
+    long maxBytes() {
+        return maxBytes;
+    }
+
     long usedBytes() {
         return usedBytes.get();
     }

@@ -5,6 +5,7 @@ import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Metrics;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /// The bytes of one request after decompression. It grows as bytes arrive, and takes permits for them first.
@@ -18,6 +19,9 @@ public final class RequestBody implements AutoCloseable {
     /// Most bytes that are reserved because of an announced length.
     public static final int MAX_EXPECTED_BYTES = 1 << 20;
 
+    /// Most bytes of one read, unless the stream has announced more. Limits the time in a native decompressor.
+    private static final int READ_BYTES = 1 << 18;
+
     private static final byte[] NONE = new byte[SLACK_BYTES];
 
     private final Permits permits;
@@ -30,7 +34,7 @@ public final class RequestBody implements AutoCloseable {
     private int length;
     private long takenBytes;
 
-    /// Permits beyond those of the array; see [#cover].
+    /// Permits beyond those of the array; see [#cover] and [#replace].
     private long extraBytes;
 
     private boolean closed;
@@ -90,6 +94,71 @@ public final class RequestBody implements AutoCloseable {
         ensure((long) length + count);
         filler.fill(array, length);
         length += count;
+    }
+
+    /// Appends the rest of a stream, which writes in place. The first read has room for all bytes that the stream calls
+    /// available, so that it can decompress them in one step.
+    ///
+    /// @return false if the body would exceed `limit` bytes; the caller closes it
+    /// @throws BodyRefusedException *Throttled* if there is no room, or TOO_LARGE if `limit` exceeds that of a request
+    public boolean readAll(InputStream in, int limit) throws IOException, BodyRefusedException {
+        int announced = in.available();
+        if (announced <= limit - length) {
+            ensure((long) length + announced);
+        }
+        while (true) {
+            int room = Math.min(array.length - SLACK_BYTES, limit) - length;
+            if (room > 0) {
+                int count = in.read(array, length, Math.min(room, Math.max(announced, READ_BYTES)));
+                if (count < 0) {
+                    return true;
+                }
+                length += count;
+            } else {
+                // A full array grows only if the stream goes on.
+                int next = in.read();
+                if (next < 0 || length >= limit) {
+                    return next < 0;
+                }
+                ensure(length + 1L);
+                array[length++] = (byte) next;
+            }
+        }
+    }
+
+    /// Writes a body again from its former bytes.
+    @FunctionalInterface
+    public interface Rewriter {
+        /// Appends to the body, which is empty.
+        ///
+        /// @param former has the bytes from 0 to `length`; borrowed until this returns
+        void rewrite(byte[] former, int length) throws IOException, BodyRefusedException;
+    }
+
+    /// Empties the body and lets `rewriter` write it again. The former bytes keep their permits meanwhile.
+    public void replace(Rewriter rewriter) throws IOException, BodyRefusedException {
+        byte[] former = array;
+        int formerLength = length;
+        long formerPermits = takenBytes;
+        array = NONE;
+        length = 0;
+        takenBytes = 0;
+        extraBytes += formerPermits;
+        try {
+            rewriter.rewrite(former, formerLength);
+        } finally {
+            if (former != NONE) {
+                pool.give(former);
+            }
+            extraBytes -= formerPermits;
+            permits.giveBytes(tenant, formerPermits);
+        }
+    }
+
+    /// Most former bytes with which [#replace] can still write the largest request, if no other request holds permits.
+    public long maxReplaceableBytes() {
+        long spare = permits.maxBytes() - maxBytes;
+        return spare < BufferPool.FIRST_CAPACITY ? 0 : Long.highestOneBit(spare);
     }
 
     /// The tenant whose share of the memory the request uses.
@@ -163,7 +232,7 @@ public final class RequestBody implements AutoCloseable {
             throw new IllegalStateException("the body is closed");
         }
         int capacity = pool.capacityFor((int) bytes);
-        if (!permits.takeBytes(tenant, capacity - takenBytes, takenBytes)) {
+        if (!permits.takeBytes(tenant, capacity - takenBytes, takenBytes + extraBytes)) {
             throw refused("overload", permits.throttled("the buffer for requests is full"));
         }
         takenBytes = capacity;

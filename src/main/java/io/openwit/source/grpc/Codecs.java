@@ -3,6 +3,8 @@ package io.openwit.source.grpc;
 import io.grpc.Codec;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
+import io.grpc.KnownLength;
+import io.openwit.gateway.limits.BufferPool;
 import io.openwit.source.Compression;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,19 +15,25 @@ import java.io.InputStream;
 /// Source of the names: the codecs of the OpenTelemetry Collector and of gRPC's C core. `snappy` means framed
 /// snappy, unlike in HTTP.
 final class Codecs {
+    /// Most unused bytes in the arrays for compressed messages.
+    private static final int POOLED_BYTES = 2 * Compression.MAX_WHOLE_BYTES;
+
     private Codecs() {}
 
     /// @param maxMessageBytes of one message after decompression; a read beyond it throws RESOURCE_EXHAUSTED
     static DecompressorRegistry decompressors(int maxMessageBytes) {
+        BufferPool arrays = new BufferPool(Compression.MAX_WHOLE_BYTES, POOLED_BYTES);
         return DecompressorRegistry.emptyInstance()
                 .with(Codec.Identity.NONE, false)
-                .with(new Decompression("gzip", Compression.GZIP, maxMessageBytes), true)
-                .with(new Decompression("zstd", Compression.ZSTD, maxMessageBytes), true)
-                .with(new Decompression("snappy", Compression.SNAPPY_FRAMED, maxMessageBytes), true)
-                .with(new Decompression("deflate", Compression.DEFLATE, maxMessageBytes), true);
+                .with(new Decompression("gzip", Compression.GZIP, maxMessageBytes, arrays), true)
+                .with(new Decompression("zstd", Compression.ZSTD, maxMessageBytes, arrays), true)
+                .with(new Decompression("snappy", Compression.SNAPPY_FRAMED, maxMessageBytes, arrays), true)
+                .with(new Decompression("deflate", Compression.DEFLATE, maxMessageBytes, arrays), true);
     }
 
-    private record Decompression(String name, Compression compression, int maxMessageBytes) implements Decompressor {
+    /// gRPC calls [#decompress] when the message has arrived completely, on the thread that reads it.
+    private record Decompression(String name, Compression compression, int maxMessageBytes, BufferPool arrays)
+            implements Decompressor {
         @Override
         public String getMessageEncoding() {
             return name;
@@ -33,19 +41,38 @@ final class Codecs {
 
         @Override
         public InputStream decompress(InputStream in) throws IOException {
-            return new Limited(compression.decompress(in), maxMessageBytes);
+            int length = in.available();
+            if (!(in instanceof KnownLength) || !compression.isFasterWhole() || length > Compression.MAX_WHOLE_BYTES) {
+                return new Limited(compression.decompress(in), maxMessageBytes, () -> {});
+            }
+            // The array takes the place of gRPC's buffers, which [Reception] counts until the message has been read.
+            byte[] packed = arrays.room(length);
+            try (in) {
+                in.readNBytes(packed, 0, length);
+            }
+            return new Limited(compression.decompress(packed, length), maxMessageBytes, () -> arrays.give(packed));
         }
     }
 
     private static final class Limited extends InputStream {
         private final InputStream in;
         private final int maxBytes;
+        private final Runnable release;
         private final byte[] single = new byte[1];
         private long bytesRead;
+        private boolean closed;
 
-        Limited(InputStream in, int maxBytes) {
+        /// @param release runs once, when the stream is closed
+        Limited(InputStream in, int maxBytes, Runnable release) {
             this.in = in;
             this.maxBytes = maxBytes;
+            this.release = release;
+        }
+
+        @Override
+        public int available() throws IOException {
+            int claimed = in.available();
+            return claimed <= maxBytes ? claimed : 0;
         }
 
         @Override
@@ -65,7 +92,11 @@ final class Codecs {
 
         @Override
         public void close() throws IOException {
-            in.close();
+            if (!closed) {
+                closed = true;
+                in.close();
+                release.run();
+            }
         }
     }
 }

@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// with the outcome. Thread-safe; each call has its own listener.
 final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> {
     private static final String IDEMPOTENCY_KEY = "idempotency-key";
-    private static final int COPY_BYTES = 1 << 14;
 
     private final Gateway gateway;
     private final Signal signal;
@@ -112,7 +111,7 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
             } catch (CorruptBodyException e) {
                 refuse("malformed", new RpcStatus(RpcStatus.Code.INVALID_ARGUMENT, e.reason()));
             } catch (StatusRuntimeException e) {
-                // Thrown by the size limit in [Codecs].
+                // Thrown by the size limits in [Codecs] and [#copy].
                 messageTooLarge();
             } catch (IOException | RuntimeException | Error e) {
                 close(failures.refusal(signal, e));
@@ -225,8 +224,8 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
         }
     }
 
-    /// Copies the message once. If the message came uncompressed, it is copied straight from gRPC's buffers.
-    private static void copy(InputStream message, RequestBody body) throws IOException, BodyRefusedException {
+    /// Copies the message straight from gRPC's buffers, or decompresses it into the body.
+    private void copy(InputStream message, RequestBody body) throws IOException, BodyRefusedException {
         if (message instanceof KnownLength) {
             body.expect(message.available());
         }
@@ -236,11 +235,8 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
                 body.write(next);
                 message.skipNBytes(count);
             }
-            return;
-        }
-        byte[] chunk = new byte[COPY_BYTES];
-        for (int count; (count = message.read(chunk)) >= 0;) {
-            body.write(chunk, 0, count);
+        } else if (!body.readAll(message, maxMessageBytes)) {
+            throw Reception.tooLarge(maxMessageBytes);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.openwit.source.http;
 
-import io.openwit.gateway.Gateway;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.Compression;
@@ -9,6 +8,7 @@ import io.openwit.source.SnappyBlock;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -16,6 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.ByteBufferInputStream;
 import org.eclipse.jetty.server.Request;
 
 /// Copies the bodies of requests into a [RequestBody], and decompresses them. Thread-safe.
@@ -30,17 +31,13 @@ final class BodyReader {
             Stream.of(SnappyBlock.LABEL))
             .collect(Collectors.joining(", "));
 
-    private static final int COPY_BYTES = 1 << 14;
-
-    private final Gateway gateway;
     private final int maxBytes;
 
     /// Limits the memory for large blocks. It is held only while a body that has arrived is decompressed.
     private final Semaphore blocks = new Semaphore(Runtime.getRuntime().availableProcessors());
 
     /// @param maxBytes of a body after decompression
-    BodyReader(Gateway gateway, int maxBytes) {
-        this.gateway = gateway;
+    BodyReader(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
@@ -61,67 +58,125 @@ final class BodyReader {
         return SnappyBlock.LABEL.equalsIgnoreCase(encoding);
     }
 
-    /// Reads the whole body of a request whose encoding is known.
+    /// Whether [#read(Request, ByteBuffer, RequestBody)] never waits for this request, whose encoding is known.
+    static boolean neverWaits(Request request) {
+        return !hasBlocks(encoding(request));
+    }
+
+    /// Reads a body that has arrived completely, of a request whose encoding is known. Only snappy and lz4 may wait,
+    /// for other bodies that are being decompressed.
+    ///
+    /// @param whole the body from its position to its limit; borrowed until this returns
+    /// @throws LargeBodyException the body is too large, before or after decompression
+    /// @throws CorruptBodyException the body does not match its encoding
+    void read(Request request, ByteBuffer whole, RequestBody body) throws IOException, BodyRefusedException {
+        if (whole.remaining() > maxBytes) {
+            throw new LargeBodyException();
+        }
+        String encoding = encoding(request);
+        Compression compression = compression(encoding);
+        if (compression == Compression.IDENTITY) {
+            body.write(whole);
+        } else if (hasBlocks(encoding) || whole.remaining() <= wholeBytes(compression, body)) {
+            body.write(whole);
+            decompressInPlace(encoding, body);
+        } else {
+            fill(body, compression.decompress(new ByteBufferInputStream(whole)));
+        }
+    }
+
+    /// Reads the body of a request whose encoding is known, and waits for it to arrive.
     ///
     /// @throws LargeBodyException the body is too large after decompression
     /// @throws CorruptBodyException the body does not match its encoding
     /// @throws IOException as [BodyInput#next]
     void read(Request request, BodyInput in, RequestBody body) throws IOException, BodyRefusedException {
-        String encoding = encodings(request).stream().findFirst().orElse("identity");
-        Compression compression =
-                isSnappy(encoding) ? Compression.SNAPPY_FRAMED : Compression.ofLabel(encoding).orElseThrow();
+        String encoding = encoding(request);
+        Compression compression = compression(encoding);
+        long length = request.getLength();
+        long wholeBytes = hasBlocks(encoding) ? maxBytes : wholeBytes(compression, body);
         if (compression == Compression.IDENTITY) {
-            copy(request.getLength(), in, body);
-        } else if (isSnappy(encoding) || compression == Compression.LZ4) {
-            readBlocks(compression, request.getLength(), in, body);
+            copy(length, in, body, maxBytes);
+        } else if (wholeBytes == 0 || length > wholeBytes) {
+            fill(body, compression.decompress(in));
+        } else if (copy(length, in, body, wholeBytes)) {
+            decompressInPlace(encoding, body);
         } else {
-            decompress(compression, in, body);
+            // The body has no announced length, and turns out to be large.
+            body.replace((head, count) -> fill(
+                    body,
+                    compression.decompress(new SequenceInputStream(new ByteArrayInputStream(head, 0, count), in))));
         }
     }
 
+    private static String encoding(Request request) {
+        List<String> encodings = encodings(request);
+        return encodings.isEmpty() ? "identity" : encodings.getFirst();
+    }
+
+    private static Compression compression(String encoding) {
+        return isSnappy(encoding) ? Compression.SNAPPY_FRAMED : Compression.ofLabel(encoding).orElseThrow();
+    }
+
+    /// Whether the encoding has large blocks, each of which is decompressed as a whole.
+    private static boolean hasBlocks(String encoding) {
+        return isSnappy(encoding) || compression(encoding) == Compression.LZ4;
+    }
+
+    /// Up to this size a compressed body is collected before it is decompressed.
+    private static long wholeBytes(Compression compression, RequestBody body) {
+        return compression.isFasterWhole() ? Math.min(Compression.MAX_WHOLE_BYTES, body.maxReplaceableBytes()) : 0;
+    }
+
+    /// Copies a body as it arrives.
+    ///
     /// @param length of the body; -1 if it is unknown
-    private static void copy(long length, BodyInput in, RequestBody body) throws IOException, BodyRefusedException {
+    /// @return false if the body exceeds `limit`; `in` still has the bytes that were not copied
+    private static boolean copy(long length, BodyInput in, RequestBody body, long limit)
+            throws IOException, BodyRefusedException {
         if (length > 0) {
             body.expect(length);
         }
         for (ByteBuffer next; (next = in.next()) != null;) {
+            if ((long) body.length() + next.remaining() > limit) {
+                return false;
+            }
             body.write(next);
         }
+        return true;
     }
 
-    private void decompress(Compression compression, InputStream in, RequestBody body)
-            throws IOException, BodyRefusedException {
-        byte[] chunk = new byte[COPY_BYTES];
-        try (InputStream plain = compression.decompress(in)) {
-            for (int count; (count = plain.read(chunk)) >= 0;) {
-                if (body.length() + (long) count > maxBytes) {
-                    throw new LargeBodyException();
-                }
-                body.write(chunk, 0, count);
-            }
+    /// Replaces the compressed bytes in `body` by their content.
+    private void decompressInPlace(String encoding, RequestBody body) throws IOException, BodyRefusedException {
+        if (!hasBlocks(encoding)) {
+            body.replace((packed, length) -> fill(body, compression(encoding).decompress(packed, length)));
+            return;
         }
-    }
-
-    /// Reads the compressed body first, with permits of its own, because each block is decompressed as a whole.
-    private void readBlocks(Compression compression, long length, BodyInput in, RequestBody body)
-            throws IOException, BodyRefusedException {
-        try (RequestBody packed = gateway.newBody(body.tenant(), HttpExportHandler.SOURCE)) {
-            copy(length, in, packed);
-            blocks.acquireUninterruptibly();
-            try {
-                SnappyBlock block = new SnappyBlock(packed.array(), packed.length());
-                if (compression == Compression.SNAPPY_FRAMED && !block.isFramed()) {
-                    decompress(block, body);
+        blocks.acquireUninterruptibly();
+        try {
+            body.replace((packed, length) -> {
+                SnappyBlock block = new SnappyBlock(packed, length);
+                if (isSnappy(encoding) && !block.isFramed()) {
+                    fill(body, block);
                 } else {
-                    decompress(compression, new ByteArrayInputStream(packed.array(), 0, packed.length()), body);
+                    fill(body, compression(encoding).decompress(packed, length));
                 }
-            } finally {
-                blocks.release();
+            });
+        } finally {
+            blocks.release();
+        }
+    }
+
+    /// Reads `plain` into the body, and closes it.
+    private void fill(RequestBody body, InputStream plain) throws IOException, BodyRefusedException {
+        try (plain) {
+            if (!body.readAll(plain, maxBytes)) {
+                throw new LargeBodyException();
             }
         }
     }
 
-    private void decompress(SnappyBlock block, RequestBody body) throws IOException, BodyRefusedException {
+    private void fill(RequestBody body, SnappyBlock block) throws IOException, BodyRefusedException {
         long plainBytes = block.plainBytes();
         if (plainBytes > maxBytes) {
             throw new LargeBodyException();

@@ -91,7 +91,7 @@ final class HttpExportHandler extends Handler.Abstract.NonBlocking {
         this.gateway = gateway;
         this.telemetry = telemetry;
         this.virtualThreads = virtualThreads;
-        bodies = new BodyReader(gateway, config.maxPayloadBytes());
+        bodies = new BodyReader(config.maxPayloadBytes());
         slots = new Semaphore(config.maxConcurrentRequests());
         shares = gateway.newShares();
     }
