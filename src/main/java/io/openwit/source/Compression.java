@@ -62,7 +62,7 @@ public enum Compression {
 
     /// Whether a body of up to [#MAX_WHOLE_BYTES] is decompressed faster from an array than from a stream.
     public boolean isFasterWhole() {
-        return this == GZIP && Libdeflate.isLoaded();
+        return this == ZSTD || (this == GZIP && Libdeflate.isLoaded());
     }
 
     /// As [#decompress(InputStream)], for a body that has arrived completely. It is fastest if the first read has room
@@ -70,8 +70,11 @@ public enum Compression {
     ///
     /// @param packed has the body from 0 to `length`; borrowed until the stream is closed
     public InputStream decompress(byte[] packed, int length) throws IOException {
-        return isFasterWhole() && length <= MAX_WHOLE_BYTES
-                ? new WholeGzipInput(packed, length)
-                : decompress(new ByteArrayInputStream(packed, 0, length));
+        if (!isFasterWhole() || length > MAX_WHOLE_BYTES) {
+            return decompress(new ByteArrayInputStream(packed, 0, length));
+        }
+        return this == GZIP
+                ? new WholeInput(this, packed, length, Libdeflate.neededBytes(packed, length), Libdeflate::gunzip)
+                : new WholeInput(this, packed, length, ZstdFrame.neededBytes(packed, length), ZstdFrame::decompress);
     }
 }

@@ -1,8 +1,11 @@
 package io.openwit.source;
 
+import com.fulcrumgenomics.jlibdeflate.DecompressionResult;
 import com.fulcrumgenomics.jlibdeflate.LibdeflateDecompressor;
 import com.fulcrumgenomics.jlibdeflate.LibdeflateException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.logging.Logger;
@@ -13,6 +16,12 @@ import java.util.regex.Pattern;
 /// loads it, and logs whether that has worked. Thread-safe.
 public final class Libdeflate {
     private static final Logger LOG = Logger.getLogger(Libdeflate.class.getName());
+
+    /// Header and trailer of a member. Source: RFC 1952.
+    private static final int FRAME_BYTES = 18;
+
+    /// Two bits become 258 bytes at most. Source: RFC 1951, section 3.2.5.
+    private static final int MAX_RATIO = 1032;
 
     /// The name under which jlibdeflate unpacks its library in the temporary directory.
     private static final Pattern UNPACKED = Pattern.compile("jlibdeflate-\\d+\\.so");
@@ -31,15 +40,21 @@ public final class Libdeflate {
         return LOADED;
     }
 
-    /// Decompresses a body of one member into `out`, and checks its checksum and length.
-    ///
-    /// @return false unless the body is one valid member of exactly `count` bytes; that range of `out` is undefined then
-    static boolean gunzip(byte[] packed, int length, byte[] out, int offset, int count) {
+    /// The length of the content, as the trailer of the last member claims it; 0 if the body cannot be that long.
+    static int neededBytes(byte[] packed, int length) {
+        int claimed = length <= FRAME_BYTES
+                ? 0
+                : ByteBuffer.wrap(packed).order(ByteOrder.LITTLE_ENDIAN).getInt(length - Integer.BYTES);
+        return claimed > 0 && claimed <= (long) MAX_RATIO * length ? claimed : 0;
+    }
+
+    /// As [WholeInput.OneStep]. Accepts only a body of exactly one member whose checksum and length match.
+    static int gunzip(byte[] packed, int length, byte[] out, int offset, int room) {
         try (LibdeflateDecompressor library = new LibdeflateDecompressor()) {
-            var result = library.gzipDecompressEx(packed, 0, length, out, offset, count);
-            return result.inputBytesConsumed() == length && result.outputBytesProduced() == count;
+            DecompressionResult result = library.gzipDecompressEx(packed, 0, length, out, offset, room);
+            return result.inputBytesConsumed() == length ? result.outputBytesProduced() : 0;
         } catch (LibdeflateException e) {
-            return false;
+            return 0;
         }
     }
 

@@ -9,7 +9,7 @@ import java.io.InputStream;
 final class ZstdInput extends InputStream {
     /// Refuses frames with a window above 8 MiB. The window is native memory, and the sender chooses its size. Source:
     /// RFC 8878, section 3.1.1.1.2, asks decoders to support 8 MiB.
-    private static final int MAX_WINDOW_LOG = 23;
+    static final int MAX_WINDOW_LOG = 23;
 
     private final ZstdInputStreamNoFinalizer zstd;
     private final byte[] single = new byte[1];

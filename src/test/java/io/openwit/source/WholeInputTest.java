@@ -3,6 +3,8 @@ package io.openwit.source;
 import static io.openwit.source.CompressionTest.joined;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdOutputStream;
 import io.openwit.guards.Effort;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -16,8 +18,8 @@ import java.util.SplittableRandom;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
-/// Compares libdeflate with the JDK's zlib: each body has the same content in both, or the same refusal.
-class WholeGzipInputTest {
+/// Compares decompression in one step with that of a stream: a body has the same content in both, or the same refusal.
+class WholeInputTest {
     private static final long SEED = 34;
     private static final int ROOM = 1 << 19;
 
@@ -39,7 +41,7 @@ class WholeGzipInputTest {
                 }
 
                 assertThat(out).isEqualTo(joined(new byte[3], content, new byte[64]));
-                assertThat(Libdeflate.gunzip(packed, packed.length, out, 0, size)).isTrue();
+                assertThat(Libdeflate.gunzip(packed, packed.length, out, 0, size)).isEqualTo(size);
             }
         }
     }
@@ -94,6 +96,50 @@ class WholeGzipInputTest {
         }
     }
 
+    @Test
+    void aZstdFrameIsDecompressedInOneStepWithOrWithoutItsSize() throws IOException {
+        for (int size : new int[] {1, 255, 256, 20_000, 70_000, 300_000}) {
+            for (int options = 0; options < 4; options++) {
+                byte[] content = content(size);
+                boolean statesSize = options < 2;
+                byte[] packed = zstd(content, statesSize, options % 2 == 0);
+
+                int needed = ZstdFrame.neededBytes(packed, packed.length);
+
+                if (statesSize || size >= 20_000) {
+                    assertThat(needed).isBetween(size, statesSize ? size : size + (1 << 17));
+                    assertThat(ZstdFrame.decompress(packed, packed.length, room, 0, needed)).isEqualTo(size);
+                } else {
+                    assertThat(needed).isBetween(0, 32 * packed.length);
+                }
+                assertThat(alike(Compression.ZSTD, packed)).isEqualTo(HexFormat.of().formatHex(content));
+                byte[] twoFrames = joined(packed, zstd(new byte[1], true, true));
+                assertThat(alike(Compression.ZSTD, twoFrames)).hasSize(2 * (size + 1));
+            }
+        }
+    }
+
+    @Test
+    void aZstdWindowBeyondEightMebibytesIsRefusedAsInAStream() throws IOException {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (ZstdOutputStream zstd = new ZstdOutputStream(packed, 3)) {
+            zstd.setLong(24);
+            zstd.write(content(200_000));
+        }
+
+        assertThat(alike(Compression.ZSTD, packed.toByteArray())).startsWith("the body is not valid zstd");
+    }
+
+    @Test
+    void damagedZstdBodiesAreJudgedAsInAStream() throws IOException {
+        for (int round = 0; round < Effort.of(40, 5_000); round++) {
+            byte[] good = zstd(content(20 + random.nextInt(1 << random.nextInt(15))), random.nextBoolean(), true);
+            for (int i = 0; i < 50; i++) {
+                alike(Compression.ZSTD, damaged(good));
+            }
+        }
+    }
+
     private byte[] damaged(byte[] good) {
         byte[] bytes = good.clone();
         int at = random.nextInt(random.nextBoolean() ? 20 : bytes.length);
@@ -107,13 +153,17 @@ class WholeGzipInputTest {
         return bytes;
     }
 
-    /// Asserts that both libraries agree, and returns the content in hex or the reason of the refusal.
-    private String alike(byte[] packed) throws IOException {
-        String ofZlib = verdict(Compression.GZIP.decompress(new ByteArrayInputStream(packed)));
-        assertThat(verdict(Compression.GZIP.decompress(packed, packed.length)))
+    private String alike(byte[] gzip) throws IOException {
+        return alike(Compression.GZIP, gzip);
+    }
+
+    /// Asserts that both ways agree, and returns the content in hex or the reason of the refusal.
+    private String alike(Compression compression, byte[] packed) throws IOException {
+        String ofStream = verdict(compression.decompress(new ByteArrayInputStream(packed)));
+        assertThat(verdict(compression.decompress(packed, packed.length)))
                 .as(() -> "seed " + SEED + ", body " + HexFormat.of().formatHex(packed))
-                .isEqualTo(ofZlib);
-        return ofZlib;
+                .isEqualTo(ofStream);
+        return ofStream;
     }
 
     private String verdict(InputStream plain) throws IOException {
@@ -135,6 +185,12 @@ class WholeGzipInputTest {
             }
         }
         return content;
+    }
+
+    private static byte[] zstd(byte[] content, boolean statesSize, boolean hasChecksum) {
+        try (ZstdCompressCtx context = new ZstdCompressCtx()) {
+            return context.setContentSize(statesSize).setChecksum(hasChecksum).compress(content);
+        }
     }
 
     private static byte[] gzip(byte[] content, int level) throws IOException {
