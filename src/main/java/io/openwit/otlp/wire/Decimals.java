@@ -3,6 +3,7 @@ package io.openwit.otlp.wire;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.columnar.bytes.Bytes;
+import java.util.stream.LongStream;
 
 /// Writes numbers as decimal text, like `Long.toString` and `Double.toString` but without allocation. Not thread-safe.
 public final class Decimals {
@@ -14,6 +15,10 @@ public final class Decimals {
     private static final double LEAST_SCIENTIFIC = 1e7;
 
     private static final double FRACTION_SCALE = 1e6;
+
+    private static final int FRACTION_BITS = 52;
+    private static final long IMPLICIT_BIT = 1L << FRACTION_BITS;
+    private static final long[] POWERS_OF_FIVE = LongStream.iterate(1, power -> 5 * power).limit(20).toArray();
 
     private static final int WORD_DIGITS = 8;
     private static final long WORD = 100_000_000;
@@ -66,14 +71,87 @@ public final class Decimals {
             long millionths = Math.round(size * FRACTION_SCALE);
             if (millionths / FRACTION_SCALE == size) {
                 plain(value < 0, millionths, text);
-                return;
+            } else {
+                shortest(value < 0, size, text);
             }
+            return;
         }
         scientific.setLength(0);
         scientific.append(value);
         for (int i = 0; i < scientific.length(); i++) {
             text.put((byte) scientific.charAt(i));
         }
+    }
+
+    /// Writes the shortest decimal that parses to the same double; of two such decimals, the nearer one.
+    ///
+    /// The double is c · 2^q. It is scaled by the least power of ten that makes the distance to its neighbours at least
+    /// 1. At most one multiple of ten then rounds to the double, and if none does, one of the two nearest integers.
+    ///
+    /// Source: Giulietti, "The Schubfach way to render doubles". In this range the products are exact in 128 bits, so
+    /// its table of approximations is not needed.
+    ///
+    /// @param size from [#LEAST_PLAIN] to before [#LEAST_SCIENTIFIC], with more than six decimal places
+    private static void shortest(boolean negative, double size, Bytes text) {
+        long c = (Double.doubleToRawLongBits(size) & (IMPLICIT_BIT - 1)) | IMPLICIT_BIT;
+        int minusQ = FRACTION_BITS - Math.getExponent(size);
+        // 1233 / 2^12 is about log10(2).
+        int places = ((minusQ * 1233) >>> 12) + 1;
+        // All three have two binary places. Neither limit is ever an integer, so it does not matter to which
+        // neighbour it would round. Below a power of two the distance is half as large.
+        long scaled = scaled(4 * c, places, minusQ);
+        long least = scaled(4 * c - (c == IMPLICIT_BIT ? 1 : 2), places, minusQ);
+        long most = scaled(4 * c + 2, places, minusQ);
+
+        long below = scaled >>> 2;
+        long tens = below / 10 * 10;
+        long digits;
+        if (4 * tens >= least) {
+            digits = tens;
+        } else if (4 * (tens + 10) <= most) {
+            digits = tens + 10;
+        } else {
+            long rest = scaled & 3;
+            boolean isNearerAbove = rest > 2 || (rest == 2 && (below & 1) != 0);
+            digits = isNearerAbove || 4 * below < least ? below + 1 : below;
+        }
+        withPoint(negative, digits, places, text);
+    }
+
+    /// The product of `value` and 10^`places`, divided by 2^`shift`. Its lowest bit is set if there is a remainder.
+    private static long scaled(long value, int places, int shift) {
+        long low = value * POWERS_OF_FIVE[places];
+        long high = Math.multiplyHigh(value, POWERS_OF_FIVE[places]);
+        int right = shift - places;
+        int left = Long.SIZE - right;
+        return (high << left) | (low >>> right) | ((low << left) == 0 ? 0 : 1);
+    }
+
+    /// Writes `digits` / 10^`places` without trailing zeros.
+    ///
+    /// @param digits no multiple of 10^`places`
+    private static void withPoint(boolean negative, long digits, int places, Bytes text) {
+        if (negative) {
+            text.put((byte) '-');
+        }
+        int from = text.size();
+        putNatural(digits, text);
+        int count = text.size() - from;
+        int before = count - places;
+        // Makes room for the point, or for `0.` and the zeros after it.
+        int gap = before > 0 ? 1 : 2 - before;
+        int moved = Math.min(places, count);
+        int end = text.room(gap) + gap;
+        byte[] bytes = text.array();
+        System.arraycopy(bytes, end - gap - moved, bytes, end - moved, moved);
+        for (int i = end - gap - moved; i < end - moved; i++) {
+            bytes[i] = '0';
+        }
+        bytes[end - places - 1] = '.';
+        while (bytes[end - 1] == '0') {
+            end--;
+        }
+        text.truncate(end);
     }
 
     private void plain(boolean negative, long millionths, Bytes text) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.columnar.bytes.Bytes;
+import io.openwit.guards.Effort;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,20 @@ class DecimalsTest {
             double short2 = random.nextInt() / 1e3;
             double near = Math.nextUp(short1);
             for (double value : new double[] {any, short1, short2, near, random.nextDouble()}) {
+                assertThat(written(value)).isEqualTo(Double.toString(value));
+            }
+        }
+    }
+
+    @Test
+    void doublesWithoutAnExponentAreWrittenAsJavaWritesThem() {
+        SplittableRandom random = new SplittableRandom(13);
+        for (int i = 0; i < Effort.of(200_000, 20_000_000); i++) {
+            double any = Math.scalb(1 + random.nextDouble(), random.nextInt(-11, 25));
+            // These are exactly between two decimals more often than others.
+            double fewBits = Double.longBitsToDouble(Double.doubleToRawLongBits(any) & -1L << random.nextInt(53));
+            double fewDigits = random.nextLong(1L << random.nextInt(1, 50)) / Math.pow(10, random.nextInt(7, 18));
+            for (double value : new double[] {any, -fewBits, Math.nextDown(fewBits), fewDigits}) {
                 assertThat(written(value)).isEqualTo(Double.toString(value));
             }
         }
