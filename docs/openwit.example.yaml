@@ -53,7 +53,8 @@ ingestion:
     # a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a larger
     # request is split over several batches
     batch_bytes: 4MiB
-    # a batch closes at the latest this many milliseconds after its first row
+    # a batch closes at the latest this many milliseconds after its first row; a small batch waits for further requests
+    # for a twentieth of this time at most
     batch_timeout_ms: 200
   kafka:
     # HOST:PORT of the brokers, separated by commas

@@ -124,7 +124,8 @@ public final class ConfigKeys {
                     + " larger request is split over several batches");
     public static final ConfigKey<Integer> BATCH_TIMEOUT_MS = key(
             "ingestion.batching.batch_timeout_ms", integer(1, 60_000), 200,
-            "a batch closes at the latest this many milliseconds after its first row");
+            "a batch closes at the latest this many milliseconds after its first row; a small batch waits for further"
+                    + " requests for a twentieth of this time at most");
 
     public static final ConfigKey<Optional<String>> KAFKA_BROKERS = key(
             "ingestion.kafka.brokers", optional(TEXT), Optional.empty(),

@@ -58,6 +58,9 @@ public final class Gateway implements AutoCloseable {
     /// Most requests that wait for one worker. If the queue is full, the request is throttled.
     static final int MAX_QUEUE = 1 << 16;
 
+    /// A worker with this many bytes of waiting requests has a backlog. It reads them in less than a millisecond.
+    private static final int BACKLOG_BYTES = 256 << 10;
+
     /// A client with too many connections may try again after this time.
     private static final long CONNECTION_WAIT_NANOS = 700_000_000L;
 
@@ -269,7 +272,7 @@ public final class Gateway implements AutoCloseable {
         if (quota != null) {
             pending.onDecoded(rows -> quota.decoded(request.body().length(), expectedRows, rows));
         }
-        if (!pickWorker().offer(pending)) {
+        if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));
         }
         return isRecord
@@ -321,8 +324,14 @@ public final class Gateway implements AutoCloseable {
         workers.forEach(Worker::hurry);
     }
 
-    /// Chooses workers in turn, but takes the next one if it has less to do.
-    private Worker pickWorker() {
+    /// Chooses the same worker for all requests of a tenant and signal, so that they share batches. If that worker has
+    /// a backlog, chooses workers in turn, but takes the next one if it has less to do.
+    private Worker pickWorker(ExportRequest request) {
+        int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
+        Worker usual = workers.get(Math.floorMod(stream, workers.size()));
+        if (usual.waitingBytes() < BACKLOG_BYTES) {
+            return usual;
+        }
         int turn = Math.floorMod(nextWorker.getAndIncrement(), workers.size());
         Worker first = workers.get(turn);
         Worker second = workers.get((turn + 1) % workers.size());

@@ -21,6 +21,8 @@ final class OpenBatch {
     private final Timing timing;
     private final List<Part> parts = new ArrayList<>();
     private long bytes;
+    private int expectedRequests;
+    private long expectedUntilNanos;
     private boolean full;
     private boolean closed;
 
@@ -84,6 +86,17 @@ final class OpenBatch {
     void add(PendingRequest request, int rows) {
         parts.add(new Part(request, rows));
         request.addPart();
+    }
+
+    /// Lets the batch wait until it has at least this many requests, or until a moment of the monotonic clock.
+    void expect(int requests, long untilNanos) {
+        expectedRequests = Math.max(expectedRequests, requests);
+        expectedUntilNanos = untilNanos;
+    }
+
+    /// Until when the batch waits for requests that it expects; a past moment if it has them all.
+    long expectsUntilNanos() {
+        return parts.size() < expectedRequests ? expectedUntilNanos : firstNanos;
     }
 
     /// The origin of the batch, and the Kafka records from which the rows came: one range for each partition. A range

@@ -8,14 +8,12 @@ import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Outcome.Unavailable;
-import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.SpanAttribute;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Predicate;
@@ -31,23 +29,14 @@ import java.util.logging.Logger;
 /// - before a request that would exceed `batchBytes` or that needs its own batch, and after a request with its own
 ///   batch;
 /// - [GatewayConfig#batchTimeout] after its first row;
-/// - early, if no request of its tenant is waiting and one of two conditions holds: the batch has
-///   [#WORTH_SEALING_ROWS], or none was sealed for its tenant and signal in the last quarter of the timeout. So one
-///   client gets its answer without delay, a few clients in a loop run at the speed of the disk, and slow traffic does
-///   not create thousands of tiny batches;
+/// - early, if no request of its tenant is waiting and [Gathering] expects none;
 /// - if there are too many open batches, or too many bytes in them: the least recently used batch first.
 ///
 /// So a part is never distributed over two batches by chance. A part larger than `batchBytes` is split, and each piece
 /// gets its own batch.
 final class OpenBatches {
-    /// A batch with this many rows is sealed as soon as the worker is idle.
-    static final int WORTH_SEALING_ROWS = 512;
-
-    /// Up to this number of open batches, each is checked after every step of a busy worker.
+    /// Up to this number of open batches, each is checked after every request that a busy worker reads.
     private static final int FEW_BATCHES = 64;
-
-    /// Most tenants and signals whose last sealing is remembered. Beyond it, the oldest one is forgotten.
-    static final int MAX_REMEMBERED_SEALS = 1 << 14;
 
     private static final Logger LOG = Logger.getLogger(OpenBatches.class.getName());
 
@@ -59,23 +48,18 @@ final class OpenBatches {
     private final Metrics metrics;
     private final Sealer sealer;
     private final ColumnsPool pool;
+    private final Gathering gathering;
 
     /// The open batches; the least recently used one is first.
     private final LinkedHashMap<Key, OpenBatch> open = new LinkedHashMap<>();
 
     private long openBytes;
 
-    /// When the last batch of each tenant and signal was sealed, oldest first.
-    private final LinkedHashMap<Stream, Long> sealedNanos = new LinkedHashMap<>();
-
     /// The earliest timeout of an open batch, or an earlier moment. Undefined if no batch is open.
     private long timeoutNanos;
 
     /// When an idle worker must check its open batches again. Undefined if no batch is open.
     private long dueNanos;
-
-    /// The tenant and signal for which sealing times are remembered.
-    private record Stream(TenantId tenant, Signal signal) {}
 
     /// @param buffers memory for sealed batches; the delivery returns it
     /// @param origins names each batch
@@ -90,6 +74,7 @@ final class OpenBatches {
         this.delivery = delivery;
         this.origins = origins;
         pool = new ColumnsPool(config.workers());
+        gathering = new Gathering(config.batchTimeout());
         sealer = new Sealer(Codec.LZ4_FRAME, buffers::room);
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -153,6 +138,8 @@ final class OpenBatches {
                 || batch.columns().rows() >= config.batchRows()
                 || batch.bytes() >= config.batchBytes()) {
             close(batch);
+        } else {
+            gathering.joined(batch);
         }
     }
 
@@ -208,7 +195,7 @@ final class OpenBatches {
         long nextDue = now + timeout;
         for (OpenBatch batch : open.values()) {
             long timesOut = batch.firstNanos() + timeout;
-            long dueAt = idle.test(batch.key().tenant()) ? Math.min(timesOut, earlyNanos(batch, now)) : timesOut;
+            long dueAt = idle.test(batch.key().tenant()) ? Math.min(timesOut, gathering.endNanos(batch)) : timesOut;
             if (now - dueAt >= 0 || all) {
                 due.add(batch);
             } else {
@@ -222,13 +209,6 @@ final class OpenBatches {
         return !due.isEmpty();
     }
 
-    /// The moment from which an idle worker closes this batch.
-    private long earlyNanos(OpenBatch batch, long now) {
-        Long sealed = sealedNanos.get(new Stream(batch.key().tenant(), batch.key().signal()));
-        boolean worthSealing = batch.columns().rows() >= WORTH_SEALING_ROWS;
-        return worthSealing || sealed == null ? now : sealed + config.batchTimeout().toNanos() / 4;
-    }
-
     /// Closes the least recently used batches while there are too many, or too many bytes in them.
     void closeSurplus() {
         while (open.size() > config.maxOpenBatches() || openBytes > config.maxOpenBytes()) {
@@ -239,7 +219,7 @@ final class OpenBatches {
     /// Seals a batch and sends it.
     private void close(OpenBatch batch) {
         forget(batch);
-        remember(batch.key());
+        gathering.sealed(batch, clocks.monotonicNanos());
         Batch sealed;
         try (var timing = batch.timing()) {
             timing.with(SpanAttribute.TENANT, batch.key().tenant().value()).with(SpanAttribute.ROWS,
@@ -265,17 +245,6 @@ final class OpenBatches {
         }
         batch.markClosed();
         metrics.openBatches.dec();
-    }
-
-    private void remember(Key key) {
-        Stream stream = new Stream(key.tenant(), key.signal());
-        sealedNanos.remove(stream);
-        sealedNanos.put(stream, clocks.monotonicNanos());
-        if (sealedNanos.size() > MAX_REMEMBERED_SEALS) {
-            Iterator<Stream> eldest = sealedNanos.keySet().iterator();
-            eldest.next();
-            eldest.remove();
-        }
     }
 
     /// Whether an error may be caused by the content of a request. Other errors, such as a full heap, can happen with

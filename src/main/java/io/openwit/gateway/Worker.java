@@ -153,8 +153,8 @@ final class Worker implements Stepper {
     public boolean step() {
         int read = 0;
         int readBytes = 0;
+        sortArrived();
         while (read < READS_PER_STEP && readBytes < BYTES_PER_STEP) {
-            sortArrived();
             PendingRequest request = waiting.poll();
             if (request == null) {
                 break;
@@ -164,13 +164,19 @@ final class Worker implements Stepper {
             readBytes += bytes;
             waitingBytes.addAndGet(-bytes);
             read++;
+            // Closed at once, a batch is still in the processor's cache, and the next one gets the same columns.
+            closeDue(true);
         }
-        if (read > 0) {
-            reader.publishCounts();
+        if (read == 0) {
+            return closeDue(false);
         }
+        reader.publishCounts();
+        return true;
+    }
+
+    private boolean closeDue(boolean grown) {
         sortArrived();
-        boolean closed = open.closeDue(waiting::holds, waiting.size() == 0, read > 0, hurry);
-        return read > 0 || closed;
+        return open.closeDue(waiting::holds, waiting.size() == 0, grown, hurry);
     }
 
     private void sortArrived() {

@@ -1,7 +1,8 @@
 package io.openwit.gateway;
 
 import static io.openwit.gateway.GatewayFixture.ACME;
-import static io.openwit.gateway.GatewayFixture.QUARTER;
+import static io.openwit.gateway.GatewayFixture.CROWD;
+import static io.openwit.gateway.GatewayFixture.LONGEST_WAIT;
 import static io.openwit.gateway.GatewayFixture.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,7 +76,7 @@ class BatchingTest {
 
         at.send(LogsRequest.withoutTimes(2));
         at.run();
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
         Offer other = at.node().next();
         assertThat(other.batch().header().partHigh(0)).isNotEqualTo(high);
@@ -84,7 +85,7 @@ class BatchingTest {
 
     @Test
     void aRequestThatStandsApartSharesItsBatchWithNoOther() {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         at.send(LogsRequest.of(1));
         at.sendApart(LogsRequest.of(2));
         at.send(LogsRequest.of(4));
@@ -98,7 +99,7 @@ class BatchingTest {
 
     @Test
     void rowsGetTheirScopeAlsoIfItFollowsThem() throws Exception {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         at.send(LogsRequest.of(2));
         at.send(LogsRequest.withScopeAtTheEnd(1_000, 50));
         at.run();
@@ -113,12 +114,12 @@ class BatchingTest {
     }
 
     @Test
-    void aTrickleWaitsForAQuarterOfTheTimeout() {
-        at.sealOne(ACME);
+    void aTrickleAfterACrowdWaitsForAShareOfTheTimeout() {
+        at.sealCrowd(ACME);
 
         Call first = at.send(LogsRequest.of(1));
         at.run();
-        at.clocks.advance(QUARTER.minus(TICK));
+        at.clocks.advance(LONGEST_WAIT.minus(TICK));
         Call second = at.send(LogsRequest.of(1));
         at.run();
         assertThat(at.nothingMoreWasSealed()).isTrue();
@@ -133,8 +134,8 @@ class BatchingTest {
     }
 
     @Test
-    void anotherTenantDoesNotWaitForTheFirstOnesQuarter() {
-        at.sealOne(ACME);
+    void anotherTenantDoesNotWaitForTheFirstOnesCrowd() {
+        at.sealCrowd(ACME);
 
         at.send(LogsRequest.of(1), new TenantId("other"), "grpc");
         at.run();
@@ -146,51 +147,106 @@ class BatchingTest {
 
     @Test
     void aBatchThatIsWorthSealingDoesNotWait() {
-        at.sealOne(ACME);
+        Limits limits = new Limits();
+        limits.batchRows = 2 * Gathering.WORTH_SEALING_ROWS;
+        with(limits);
+        at.sealCrowd(ACME);
 
-        at.send(LogsRequest.of(OpenBatches.WORTH_SEALING_ROWS - 1));
+        at.send(LogsRequest.of(Gathering.WORTH_SEALING_ROWS - 1));
         at.run();
         assertThat(at.nothingMoreWasSealed()).isTrue();
 
         at.send(LogsRequest.of(1));
         at.run();
         Offer offer = at.node().next();
-        assertThat(offer.rows()).isEqualTo(OpenBatches.WORTH_SEALING_ROWS);
+        assertThat(offer.rows()).isEqualTo(Gathering.WORTH_SEALING_ROWS);
         offer.accept();
     }
 
     @Test
-    void aBatchClosesAtTheTimeoutHoweverLatelyOthersWereSealed() {
-        at.sealOne(ACME);
-        Call slow = at.send(LogsRequest.of(1), ACME, "http");
-        at.run();
-        // The same tenant and signal is sealed repeatedly, so the last quarter of the timeout never passes.
-        Duration step = QUARTER.minus(TICK);
-        Duration waited = Duration.ZERO;
-        while (waited.plus(step).compareTo(TIMEOUT) < 0) {
-            at.clocks.advance(step);
-            waited = waited.plus(step);
-            at.send(LogsRequest.of(OpenBatches.WORTH_SEALING_ROWS));
+    void aClientThatWaitsForEachAnswerNeverWaitsForItsBatch() {
+        for (int i = 0; i < 3; i++) {
+            Call call = at.send(LogsRequest.of(1));
             at.run();
-            Offer busy = at.node().next();
-            assertThat(busy.rows()).isEqualTo(OpenBatches.WORTH_SEALING_ROWS);
-            busy.accept();
+            at.node().next().accept();
+            call.outcome();
         }
-        assertThat(slow.waits()).isTrue();
+    }
+
+    @Test
+    void aBatchClosesAsSoonAsAllClientsHaveSentAgain() {
+        at.sealCrowd(ACME);
+        for (int i = 1; i < CROWD; i++) {
+            at.send(LogsRequest.of(1));
+            at.run();
+        }
         assertThat(at.nothingMoreWasSealed()).isTrue();
 
-        at.clocks.advance(TIMEOUT.minus(waited));
+        at.send(LogsRequest.of(1));
         at.run();
 
         Offer offer = at.node().next();
-        assertThat(offer.rows()).isEqualTo(1);
+        assertThat(offer.parts()).isEqualTo(CROWD);
         offer.accept();
-        slow.outcome();
+    }
+
+    @Test
+    void aRequestWaitsForTheClientsOfABatchInFlight() {
+        Call first = at.send(LogsRequest.of(1));
+        at.run();
+        Offer inFlight = at.node().next();
+        at.send(LogsRequest.of(2));
+        at.run();
+        inFlight.accept();
+        first.outcome();
+        assertThat(at.nothingMoreWasSealed()).isTrue();
+
+        at.send(LogsRequest.of(1));
+        at.run();
+
+        Offer offer = at.node().next();
+        assertThat(offer.rows()).isEqualTo(3);
+        offer.accept();
+    }
+
+    @Test
+    void aClientThatIsLeftAloneWaitsOnlyOnce() {
+        at.sealCrowd(ACME);
+        Call waited = at.send(LogsRequest.of(1));
+        at.run();
+        at.clocks.advance(LONGEST_WAIT);
+        at.run();
+        at.node().next().accept();
+        waited.outcome();
+
+        at.send(LogsRequest.of(1));
+        at.run();
+
+        at.node().next().accept();
+    }
+
+    @Test
+    void aBatchClosesAtTheTimeoutAlthoughRequestsOfItsTenantKeepWaiting() {
+        at.send(LogsRequest.of(1), ACME, "http");
+        for (int i = 0; i < 3 * Worker.READS_PER_STEP; i++) {
+            at.send(LogsRequest.of(1));
+        }
+        at.worker.step();
+        at.clocks.advance(TIMEOUT.minus(TICK));
+        at.worker.step();
+        assertThat(at.nothingMoreWasSealed()).isTrue();
+
+        at.clocks.advance(TICK);
+        at.worker.step();
+
+        List<Offer> offers = List.of(at.node().next(), at.node().next());
+        assertThat(offers).extracting(Offer::rows).containsExactlyInAnyOrder(1, 2 * Worker.READS_PER_STEP);
+        offers.forEach(Offer::accept);
     }
 
     @Test
     void aBatchClosesAtBatchSizeAndTakesTheLastPartWhole() {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         // All requests are read in one step, so only the number of rows can close a batch between them.
         List<Call> calls = IntStream.range(0, 4)
                 .mapToObj(i -> at.send(LogsRequest.of(400)))
@@ -206,7 +262,7 @@ class BatchingTest {
         assertThat(calls.get(2).outcome()).isEqualTo(new Accepted(400, 0, 0, ""));
         assertThat(calls.get(3).waits()).isTrue();
 
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
         at.node().next().accept();
         assertThat(calls.get(3).outcome()).isEqualTo(new Accepted(400, 0, 0, ""));
@@ -217,7 +273,7 @@ class BatchingTest {
         Limits limits = new Limits();
         limits.batchBytes = 10_000;
         with(limits);
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         Call first = at.send(LogsRequest.of(2, 3000));
         Call second = at.send(LogsRequest.of(3, 2000));
 
@@ -227,7 +283,7 @@ class BatchingTest {
         assertThat(before.rows()).isEqualTo(2);
         before.accept();
         first.outcome();
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
         Offer after = at.node().next();
         assertThat(after.rows()).isEqualTo(3);
@@ -240,7 +296,7 @@ class BatchingTest {
         Limits limits = new Limits();
         limits.batchBytes = 10_000;
         with(limits);
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         Call neighbour = at.send(LogsRequest.of(1));
         Call huge = at.send(LogsRequest.of(50, 1000));
         at.worker.step();
@@ -324,7 +380,7 @@ class BatchingTest {
 
     @Test
     void aMalformedRequestIsRolledBackAndItsNeighboursSurvive() {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         Call before = at.send(LogsRequest.of(5));
         Call malformed = at.send(LogsRequest.cut(7));
         Call after = at.send(LogsRequest.of(6));
@@ -333,7 +389,7 @@ class BatchingTest {
                 .isInstanceOfSatisfying(
                         Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.MALFORMED));
 
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
 
         Offer offer = at.node().next();
@@ -373,7 +429,7 @@ class BatchingTest {
         limits.maxOpenBatches = 2;
         with(limits);
         List<TenantId> tenants = List.of(new TenantId("t0"), new TenantId("t1"), new TenantId("t2"));
-        tenants.forEach(at::sealOne);
+        tenants.forEach(at::sealCrowd);
         at.send(LogsRequest.of(1), tenants.get(0), "grpc");
         at.send(LogsRequest.of(1), tenants.get(1), "grpc");
         at.send(LogsRequest.of(1), tenants.get(0), "grpc");
@@ -396,8 +452,8 @@ class BatchingTest {
         limits.maxOpenBytes = 10_000;
         with(limits);
         TenantId other = new TenantId("other");
-        at.sealOne(ACME);
-        at.sealOne(other);
+        at.sealCrowd(ACME);
+        at.sealCrowd(other);
         at.send(LogsRequest.of(1, 6000), other, "grpc");
         at.run();
         assertThat(at.nothingMoreWasSealed()).isTrue();
@@ -444,7 +500,7 @@ class BatchingTest {
 
     @Test
     void aGatewayThatClosesSealsWhatIsOpenAndTakesNothingMore() {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         Call open = at.send(LogsRequest.of(1));
         at.run();
         assertThat(at.nothingMoreWasSealed()).isTrue();

@@ -31,13 +31,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A gateway with one worker, clocks that stand still, and fake ingest nodes. The test steps the worker itself.
 public final class GatewayFixture implements AutoCloseable {
     public static final TenantId ACME = new TenantId("acme");
     public static final Duration TIMEOUT = Duration.ofMillis(200);
-    static final Duration QUARTER = TIMEOUT.dividedBy(4);
+    static final Duration LONGEST_WAIT = Gathering.longestWait(TIMEOUT);
+
+    static final int CROWD = 6;
 
     public final FakeClocks clocks = new FakeClocks();
     public final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
@@ -174,12 +177,12 @@ public final class GatewayFixture implements AutoCloseable {
         }
     }
 
-    /// Seals one batch of the tenant, so that its next small batch has to wait.
-    void sealOne(TenantId tenant) {
-        Call call = send(LogsRequest.of(1), tenant, "grpc");
+    /// Seals one batch with [#CROWD] requests of the tenant, so that its next small batch waits for as many.
+    void sealCrowd(TenantId tenant) {
+        List<Call> calls = IntStream.range(0, CROWD).mapToObj(_ -> send(LogsRequest.of(1), tenant, "grpc")).toList();
         run();
         node().next().accept();
-        call.outcome();
+        calls.forEach(Call::outcome);
     }
 
     /// Whether the worker has sealed only those batches that the test has taken from its nodes.

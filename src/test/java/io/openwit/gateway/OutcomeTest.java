@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
 import static io.openwit.gateway.GatewayFixture.ACME;
-import static io.openwit.gateway.GatewayFixture.QUARTER;
+import static io.openwit.gateway.GatewayFixture.LONGEST_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.gateway.FakeNode.Offer;
@@ -138,13 +138,13 @@ class OutcomeTest {
         }
         for (int i = 0; services[0] == null || services[1] == null; i++) {
             Call probe = at.send(new LogsRequest().resource("s" + i, 1, 10).bytes(), new TenantId("acme"), "probe" + i);
-            at.clocks.advance(QUARTER);
+            at.clocks.advance(LONGEST_WAIT);
             at.run();
             probe.outcome();
             services[route.get()] = "s" + i;
         }
         at.nodes.forEach(node -> node.answerBy(null));
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         return services;
     }
 
@@ -202,7 +202,7 @@ class OutcomeTest {
                 asked.incrementAndGet();
                 return outcome;
             });
-            at.clocks.advance(QUARTER);
+            at.clocks.advance(LONGEST_WAIT);
             Call call = at.send(LogsRequest.of(2));
             at.run();
             if (outcome == REJECTED) {
@@ -224,7 +224,7 @@ class OutcomeTest {
     void theMemoryOfAnAcceptedBatchIsUsedAgain() {
         for (Outcome outcome : List.of(ACCEPTED, ACCEPTED, THROTTLED, ACCEPTED)) {
             at.node().answerBy(_ -> outcome);
-            at.clocks.advance(QUARTER);
+            at.clocks.advance(LONGEST_WAIT);
             Call call = at.send(LogsRequest.of(500));
             at.run();
             assertThat(call.outcome()).isEqualTo(outcome);
@@ -246,7 +246,7 @@ class OutcomeTest {
         assertThat(thrown.outcome()).isInstanceOf(Unavailable.class);
 
         at.node().answerBy(batch -> new Accepted(1, 0, 0, ""));
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         Call short1 = at.send(LogsRequest.of(2));
         at.run();
         assertThat(short1.outcome()).isInstanceOf(Unavailable.class);
@@ -254,11 +254,11 @@ class OutcomeTest {
 
     @Test
     void duplicatesAreCountedBySourceAndSharedOutWithoutRemainder() {
-        at.sealOne(ACME);
+        at.sealCrowd(ACME);
         List<Call> grpc = List.of(at.send(LogsRequest.of(3)), at.send(LogsRequest.of(5)), at.send(LogsRequest.of(1)));
         Call http = at.send(LogsRequest.of(4), ACME, "http");
         at.run();
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
         for (int i = 0; i < 2; i++) {
             Offer offer = at.node().next();
@@ -286,10 +286,11 @@ class OutcomeTest {
         String[] services = servicesOnBothRoutes();
         Call sealing = at.send(new LogsRequest().resource(services[0], 1, 10).bytes());
         at.run();
-        at.nodes.get(0).next().accept();
-        sealing.outcome();
+        Offer inFlight = at.nodes.get(0).next();
         Call neighbour = at.send(new LogsRequest().resource(services[0], 3, 10).bytes());
         at.run();
+        inFlight.accept();
+        sealing.outcome();
         assertThat(neighbour.waits()).isTrue();
 
         // The request joins the neighbour's batch, and then fails when a batch for its second route is opened.
@@ -305,7 +306,7 @@ class OutcomeTest {
         assertThat(at.total("openwit_rows_refused")).isEqualTo(3);
         assertThat(at.telemetry.metrics().openBatches.get()).isZero();
         Call next = at.send(new LogsRequest().resource(services[0], 2, 10).bytes());
-        at.clocks.advance(QUARTER);
+        at.clocks.advance(LONGEST_WAIT);
         at.run();
         at.nodes.get(0).next().accept();
         assertThat(next.outcome()).isEqualTo(new Accepted(2, 0, 0, ""));

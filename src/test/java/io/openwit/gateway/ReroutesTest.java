@@ -203,7 +203,7 @@ class ReroutesTest {
     @Test
     void aFailingNodeGetsNoBatchAlthoughTheTableStillHasIt() {
         use(0);
-        at.sealOne(GatewayFixture.ACME);
+        at.sealCrowd(GatewayFixture.ACME);
         Call open = at.send(LogsRequest.of(2));
         at.run();
         use(0, 1, 2);
@@ -244,7 +244,7 @@ class ReroutesTest {
     @Test
     void anOpenBatchKeepsItsNodeWhenTheTableChanges() {
         use(0);
-        at.sealOne(GatewayFixture.ACME);
+        at.sealCrowd(GatewayFixture.ACME);
         use(1);
         Call open = at.send(LogsRequest.of(2));
         at.run();
@@ -259,7 +259,7 @@ class ReroutesTest {
     @Test
     void anOpenBatchOfANodeThatIsLeftOutGoesToAnother() throws Exception {
         use(0);
-        at.sealOne(GatewayFixture.ACME);
+        at.sealCrowd(GatewayFixture.ACME);
         Call open = at.send(LogsRequest.of(2));
         at.run();
         use(1, 2);

@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,6 +30,7 @@ public final class CutProxy implements AutoCloseable {
     private final AtomicLong bytesLost = new AtomicLong();
     private volatile int target;
     private volatile Direction lost;
+    private volatile CompletableFuture<Void> released = CompletableFuture.completedFuture(null);
     private ServerSocket listener;
 
     /// @param target the port to which connections go
@@ -85,6 +87,17 @@ public final class CutProxy implements AutoCloseable {
         forgotten.addAll(sockets);
     }
 
+    /// Delays all data until [#release].
+    public void hold() {
+        if (released.isDone()) {
+            released = new CompletableFuture<>();
+        }
+    }
+
+    public void release() {
+        released.complete(null);
+    }
+
     /// How much was dropped since the connections last ended.
     public long bytesLost() {
         return bytesLost.get();
@@ -103,6 +116,7 @@ public final class CutProxy implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        release();
         cut();
     }
 
@@ -138,6 +152,7 @@ public final class CutProxy implements AutoCloseable {
                 InputStream in = from.getInputStream();
                 OutputStream out = to.getOutputStream()) {
             for (int length = in.read(bytes); length >= 0; length = in.read(bytes)) {
+                released.join();
                 if (forgotten.contains(from)) {
                     continue;
                 }

@@ -3,11 +3,6 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
-import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.opentelemetry.proto.collector.logs.v1.LogsServiceGrpc;
 import io.openwit.handoff.CutProxy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,10 +11,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,39 +35,35 @@ class SdkRetriesTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final int LINES = 10;
 
-    /// The node closes a batch of so many rows at once.
-    private static final int FULL_BATCH = 512;
+    private static NodeInJvm storage;
+    private static NodeInJvm ingest;
+    private static NodeInJvm gateway;
 
-    private static NodeProcess node;
-    private static ManagedChannel grpc;
+    /// Holds the batches of the gateway back. In that time the tests break connections.
+    private static CutProxy toIngest;
 
-    /// Rows that [#closeBatches] has sent.
-    private static int fillers;
-
-    /// A node holds small batches back for a quarter of the batch timeout after the last one. In that time the tests
-    /// break connections. With one processor there is one open batch for each protocol, and [#closeBatches] closes it.
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         ForeignClients.python();
         ForeignClients.node();
         ForeignClients.nodeModules();
-        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
-        settings.put("ingestion.batching.batch_timeout_ms", "60000");
-        NodeProcess.How oneProcessor = NodeProcess.How.plain().with(List.of("-XX:ActiveProcessorCount=1"));
-        node = NodeProcess.launch(oneProcessor, directory, "standalone", settings);
-        node.awaitReady();
-        grpc = Grpc.newChannelBuilder(node.door("grpc"), InsecureChannelCredentials.create()).build();
+        storage = NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
+        Map<String, String> ofIngest = Shape.common(directory.resolve("ingest"), "n1");
+        ofIngest.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        ingest = NodeInJvm.start(directory, "ingest", ofIngest);
+        toIngest = new CutProxy(ingest.port("bulk"));
+        Map<String, String> ofGateway = Shape.withoutPostgres(directory.resolve("gateway"), "g1");
+        ofGateway.put("gateway.ingest_nodes", "[127.0.0.1:" + toIngest.port() + "]");
+        gateway = NodeInJvm.start(directory, "gateway", ofGateway);
     }
 
+    /// All are missing if the tests are skipped.
     @AfterAll
-    static void stop() {
-        // Both are missing if the tests are skipped.
-        if (node != null) {
-            node.close();
+    static void stop() throws IOException {
+        if (toIngest != null) {
+            toIngest.close();
         }
-        if (grpc != null) {
-            grpc.shutdownNow();
-        }
+        Stream.of(gateway, ingest, storage).filter(Objects::nonNull).forEach(NodeInJvm::close);
     }
 
     @Test
@@ -82,7 +75,7 @@ class SdkRetriesTest {
     void aRetryThatComesAfterItsOriginalIsDurableIsStoredOnce() throws Exception {
         assertEachLineIsStoredOnce(ALL, "late", proxies -> {
             breakConnections(proxies);
-            closeBatches();
+            toIngest.release();
         });
     }
 
@@ -91,7 +84,9 @@ class SdkRetriesTest {
     void aRetryAfterALostAnswerIsStoredOnceIfItsTimesAreExact() throws Exception {
         assertEachLineIsStoredOnce(WITH_EXACT_TIMES, "lost", proxies -> {
             proxies.values().forEach(proxy -> proxy.lose(CutProxy.Direction.ANSWERS));
-            closeBatches();
+            int accepted = count("openwit_rows_accepted_total") + proxies.size() * LINES;
+            toIngest.release();
+            await().atMost(LIMIT).until(() -> count("openwit_rows_accepted_total") >= accepted);
             await().atMost(LIMIT).until(() -> proxies.values().stream().allMatch(proxy -> proxy.bytesLost() > 0));
             breakConnections(proxies);
         });
@@ -106,20 +101,20 @@ class SdkRetriesTest {
                 .toList();
         Map<SdkClient, CutProxy> proxies = new HashMap<>();
         for (SdkClient client : clients) {
-            proxies.put(client, new CutProxy(node.port(client.door())));
+            proxies.put(client, new CutProxy(gateway.port(client.door())));
         }
         int lines = clients.size() * LINES;
         List<String> said = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            closeBatches();
+            toIngest.hold();
             int before = received();
             List<Future<String>> running = SdkClient.start(clients, client -> proxies.get(client).port(), threads);
-            await().atMost(LIMIT).until(() -> received() == before + lines);
+            await().atMost(LIMIT).untilAsserted(() -> assertThat(received()).isEqualTo(before + lines));
 
             interruption.happens(proxies);
 
             await("each client sends its request again").atMost(LIMIT).until(() -> received() == before + 2 * lines);
-            closeBatches();
+            toIngest.release();
             for (Future<String> client : running) {
                 said.add(client.get());
             }
@@ -128,9 +123,9 @@ class SdkRetriesTest {
                 proxy.close();
             }
         }
-        node.awaitDone("handoff", LIMIT);
+        ingest.awaitDone("handoff", LIMIT);
 
-        Map<String, Integer> stored = Sql.of(node).linesByService();
+        Map<String, Integer> stored = Sql.of(storage).linesByService();
         Map<String, Integer> expected = new TreeMap<>();
         clients.forEach(client -> expected.put(client.service(), LINES));
         stored.keySet().retainAll(expected.keySet());
@@ -139,16 +134,12 @@ class SdkRetriesTest {
 
     /// Rows of clients that the node has read, also those of a request that came twice.
     private static int received() throws IOException, InterruptedException {
-        return (int) node.metric("openwit_rows_received_total") - fillers;
+        return count("openwit_rows_received_total");
     }
 
-    /// Fills the open batch of each protocol, so that the node closes it and answers the requests in it.
-    private static void closeBatches() throws IOException, InterruptedException {
-        byte[] overHttp = Otlp.logs("filler", fillers, FULL_BATCH);
-        byte[] overGrpc = Otlp.logs("filler", fillers + FULL_BATCH, FULL_BATCH);
-        fillers += 2 * FULL_BATCH;
-        assertThat(Otlp.post(node, "logs", overHttp).statusCode()).isEqualTo(200);
-        LogsServiceGrpc.newBlockingStub(grpc).export(ExportLogsServiceRequest.parseFrom(overGrpc));
+    /// A counter is missing until it has counted something.
+    private static int count(String metric) throws IOException, InterruptedException {
+        return (int) Math.max(0, gateway.metric(metric));
     }
 
     /// The SDK for Java sends a request again if a new connection is reset, but not if it is closed.
