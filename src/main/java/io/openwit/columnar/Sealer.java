@@ -3,24 +3,15 @@ package io.openwit.columnar;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import com.github.luben.zstd.Zstd;
-import com.google.flatbuffers.FlatBufferBuilder;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.Ints;
 import io.openwit.columnar.bytes.Longs;
 import io.openwit.columnar.codec.Lz4Frame;
 import java.nio.ByteBuffer;
+import java.nio.IntBuffer;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.function.IntFunction;
-import org.apache.arrow.flatbuf.BodyCompression;
-import org.apache.arrow.flatbuf.BodyCompressionMethod;
-import org.apache.arrow.flatbuf.Buffer;
-import org.apache.arrow.flatbuf.CompressionType;
-import org.apache.arrow.flatbuf.DictionaryBatch;
-import org.apache.arrow.flatbuf.FieldNode;
-import org.apache.arrow.flatbuf.Message;
-import org.apache.arrow.flatbuf.MessageHeader;
-import org.apache.arrow.flatbuf.MetadataVersion;
-import org.apache.arrow.flatbuf.RecordBatch;
 
 /// Writes the columns of a batch as encapsulated Arrow IPC messages: the dictionaries, then one record batch.
 ///
@@ -46,6 +37,9 @@ public final class Sealer {
     /// Smaller buffers are not compressed, because the compressed frame has a header and an end of its own.
     private static final int MIN_COMPRESSED_BYTES = 64;
 
+    /// Up to this size, [#scratch] doubles when it grows.
+    private static final int MAX_SPARE_BYTES = 4 << 20;
+
     private final Codec codec;
     private final IntFunction<byte[]> memory;
     private final Lz4Frame lz4 = new Lz4Frame();
@@ -53,16 +47,11 @@ public final class Sealer {
     private final Bytes body = new Bytes(64 << 10);
 
     /// Numbers in the byte order in which they are sealed.
-    private final Bytes scratch = new Bytes(64 << 10);
+    private byte[] scratch = {};
+    private IntBuffer scratchInts = IntBuffer.allocate(0);
+    private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
-    private final FlatBufferBuilder flat = new FlatBufferBuilder(8192);
-
-    /// Of the open message: length and null count of each node, offset and length of each buffer.
-    private long[] nodes = new long[256];
-
-    private int nodeCount;
-    private long[] buffers = new long[512];
-    private int bufferCount;
+    private final MessageMetadata metadata;
 
     /// Creates a sealer with LZ4, the default in all components.
     public Sealer() {
@@ -77,6 +66,7 @@ public final class Sealer {
     public Sealer(Codec codec, IntFunction<byte[]> memory) {
         this.codec = codec;
         this.memory = memory;
+        metadata = new MessageMetadata(codec);
     }
 
     public void begin() {
@@ -86,39 +76,40 @@ public final class Sealer {
 
     private void beginMessage() {
         body.truncate(0);
-        nodeCount = 0;
-        bufferCount = 0;
+        metadata.begin();
     }
 
     /// Adds the next column to the message.
     public void node(int length, int nulls) {
-        if (nodeCount == nodes.length) {
-            nodes = Arrays.copyOf(nodes, nodeCount * 2);
-        }
-        nodes[nodeCount++] = length;
-        nodes[nodeCount++] = nulls;
+        metadata.node(length, nulls);
     }
 
     /// Adds a copy of the next buffer to the message.
     void buffer(Ints values) {
         int length = values.size * Integer.BYTES;
-        scratch.truncate(0);
-        scratch.room(length);
-        ByteBuffer.wrap(scratch.array).order(LITTLE_ENDIAN).asIntBuffer().put(values.array, 0, values.size);
-        buffer(scratch.array, 0, length);
+        scratchFor(length);
+        scratchInts.put(0, values.array, 0, values.size);
+        buffer(scratch, 0, length);
     }
 
     void buffer(Longs values) {
         int length = values.size * Long.BYTES;
-        scratch.truncate(0);
-        scratch.room(length);
-        ByteBuffer.wrap(scratch.array).order(LITTLE_ENDIAN).asLongBuffer().put(values.array, 0, values.size);
-        buffer(scratch.array, 0, length);
+        scratchFor(length);
+        scratchLongs.put(0, values.array, 0, values.size);
+        buffer(scratch, 0, length);
+    }
+
+    private void scratchFor(int bytes) {
+        if (scratch.length < bytes) {
+            scratch = new byte[Math.max(bytes, 2 * Math.min(scratch.length, MAX_SPARE_BYTES / 2))];
+            scratchInts = ByteBuffer.wrap(scratch).order(LITTLE_ENDIAN).asIntBuffer();
+            scratchLongs = ByteBuffer.wrap(scratch).order(LITTLE_ENDIAN).asLongBuffer();
+        }
     }
 
     /// Adds an empty buffer, which means that no value is null.
     void noBuffer() {
-        buffer(scratch.array, 0, 0);
+        metadata.buffer(body.size(), 0);
     }
 
     public void buffer(byte[] bytes, int from, int length) {
@@ -129,11 +120,7 @@ public final class Sealer {
                 case LZ4_FRAME, ZSTD -> compress(bytes, from, length);
             }
         }
-        if (bufferCount == buffers.length) {
-            buffers = Arrays.copyOf(buffers, bufferCount * 2);
-        }
-        buffers[bufferCount++] = at;
-        buffers[bufferCount++] = (long) body.size() - at;
+        metadata.buffer(at, body.size() - at);
         pad(body);
     }
 
@@ -162,61 +149,17 @@ public final class Sealer {
     }
 
     public void endDictionary(long id, int rows) {
-        flat.clear();
-        int batch = recordBatch(rows);
-        message(MessageHeader.DictionaryBatch, DictionaryBatch.createDictionaryBatch(flat, id, batch, false));
+        message(metadata.ofDictionary(id, rows, body.size()));
     }
 
     public void endRecord(int rows) {
-        flat.clear();
-        message(MessageHeader.RecordBatch, recordBatch(rows));
+        message(metadata.ofRecord(rows, body.size()));
     }
 
-    private int recordBatch(int rows) {
-        RecordBatch.startNodesVector(flat, nodeCount / 2);
-        for (int i = nodeCount - 2; i >= 0; i -= 2) {
-            FieldNode.createFieldNode(flat, nodes[i], nodes[i + 1]);
-        }
-        int nodesAt = flat.endVector();
-        RecordBatch.startBuffersVector(flat, bufferCount / 2);
-        for (int i = bufferCount - 2; i >= 0; i -= 2) {
-            Buffer.createBuffer(flat, buffers[i], buffers[i + 1]);
-        }
-        int buffersAt = flat.endVector();
-        int compressionAt =
-                switch (codec) {
-                    case LZ4_FRAME -> compression(CompressionType.LZ4_FRAME);
-                    case ZSTD -> compression(CompressionType.ZSTD);
-                    case NONE -> 0;
-                };
-        RecordBatch.startRecordBatch(flat);
-        RecordBatch.addLength(flat, rows);
-        RecordBatch.addNodes(flat, nodesAt);
-        RecordBatch.addBuffers(flat, buffersAt);
-        if (compressionAt != 0) {
-            RecordBatch.addCompression(flat, compressionAt);
-        }
-        return RecordBatch.endRecordBatch(flat);
-    }
-
-    private int compression(byte type) {
-        return BodyCompression.createBodyCompression(flat, type, BodyCompressionMethod.BUFFER);
-    }
-
-    private void message(byte type, int headerAt) {
-        Message.startMessage(flat);
-        Message.addHeader(flat, headerAt);
-        Message.addHeaderType(flat, type);
-        Message.addVersion(flat, MetadataVersion.V5);
-        Message.addBodyLength(flat, body.size());
-        flat.finish(Message.endMessage(flat));
-        ByteBuffer metadata = flat.dataBuffer();
-        int length = metadata.remaining();
-        int padded = (length + PREFIX_BYTES - 1) & -PREFIX_BYTES;
+    private void message(byte[] flatbuffer) {
         out.putInt(CONTINUATION);
-        out.putInt(padded);
-        int at = out.room(length);
-        metadata.get(out.array, at, length);
+        out.putInt((flatbuffer.length + PREFIX_BYTES - 1) & -PREFIX_BYTES);
+        out.put(flatbuffer, 0, flatbuffer.length);
         pad(out);
         out.put(body.array, 0, body.size());
         beginMessage();
