@@ -60,6 +60,10 @@ final class ArchiveDay implements Closeable {
     /// do not wait for data of other programs.
     private static final int MOST_SINGLE_FORCES = 64;
 
+    /// Forced bytes of a stream are dropped from the page cache in pieces of at least this size. The archive is rarely
+    /// read, and would otherwise push the WAL and the files of storage out of the cache.
+    private static final int MOST_CACHED_BYTES = 128 << 10;
+
     private static final Logger LOG = Logger.getLogger(ArchiveDay.class.getName());
 
     /// The catalogue covers all files of the day.
@@ -265,6 +269,10 @@ final class ArchiveDay implements Closeable {
         }
         for (ArchiveStream stream : dirty) {
             checkLength(stream.path, stream.length);
+            if (stream.length - stream.uncachedTo >= MOST_CACHED_BYTES) {
+                requireNonNull(stream.handle).uncache(stream.length);
+                stream.uncachedTo = stream.length;
+            }
         }
         dirty.clear();
         directoriesToSync.clear();

@@ -21,6 +21,9 @@ final class ArchiveStream {
     /// Number of bytes written.
     long length;
 
+    /// The bytes before this offset have been dropped from the page cache.
+    long uncachedTo;
+
     /// The open file; null while it is closed.
     @Nullable
     DiskFile handle;

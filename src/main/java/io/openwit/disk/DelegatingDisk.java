@@ -123,6 +123,11 @@ public abstract class DelegatingDisk implements Disk {
         }
 
         @Override
+        public void uncache(long end) {
+            file.uncache(end);
+        }
+
+        @Override
         public void close() throws IOException {
             file.close();
         }

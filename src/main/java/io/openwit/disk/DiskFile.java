@@ -26,4 +26,8 @@ public interface DiskFile extends Closeable {
     /// @throws IOException it is unknown which bytes are durable. Never call it again for this file: the next call can
     ///     succeed although bytes are lost
     void force() throws IOException;
+
+    /// Says that the forced bytes before `end` will not be read soon, so that the system may reuse their memory. It
+    /// changes no content.
+    default void uncache(long end) {}
 }

@@ -285,6 +285,11 @@ public final class FileDisk implements Disk {
         }
 
         @Override
+        public void uncache(long end) {
+            LinuxPageCache.free(path, end);
+        }
+
+        @Override
         public void close() throws IOException {
             channel.close();
         }
