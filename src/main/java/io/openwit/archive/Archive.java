@@ -7,6 +7,7 @@ import io.openwit.handoff.UniqueRows;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Pace;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
@@ -19,6 +20,7 @@ import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -80,6 +82,9 @@ public final class Archive implements Stepper, AutoCloseable {
     /// How often the lag is checked while the archive waits after a failure.
     private static final long LOOK_NANOS = SECOND_NANOS / 10;
 
+    /// Without a backlog, each round takes the batches of this time.
+    private static final Duration GATHER = Duration.ofMillis(50);
+
     private final ArchiveConfig config;
     private final Follower follower;
     private final Disk disk;
@@ -93,6 +98,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private final UniqueRows uniqueRows = new UniqueRows();
 
     private final Wakeup pause = new Wakeup();
+    private final Pace pace;
     /// Batches that are written but not yet forced.
     private final List<Arrived> uncommittedBatches = new ArrayList<>();
 
@@ -147,6 +153,7 @@ public final class Archive implements Stepper, AutoCloseable {
         commitAtNanos = clocks.monotonicNanos();
         nextCommitNanos = commitAtNanos;
         compactAtNanos = commitAtNanos;
+        pace = new Pace(GATHER, commitAtNanos);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -219,7 +226,10 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         // Compaction runs only when the archive has no backlog.
         boolean compacted = followed < FRAMES_PER_STEP && compact(now);
-        return followed > 0 || compacted;
+        if (followed > 0) {
+            pace.worked(now);
+        }
+        return followed == FRAMES_PER_STEP || compacted;
     }
 
     private boolean isCommitDue(long now) {
@@ -298,7 +308,7 @@ public final class Archive implements Stepper, AutoCloseable {
             pause.await(Math.min(Math.min(maxNanos, LOOK_NANOS), stall.pauseNanos(now)));
         } else if (stall.isFull()) {
             pause.await(Math.min(wait, LOOK_NANOS));
-        } else {
+        } else if (!pace.rest(now, wait)) {
             follower.awaitMore(wait);
         }
     }

@@ -8,7 +8,6 @@ import io.grpc.Drainable;
 import io.grpc.HasByteBuffer;
 import io.grpc.KnownLength;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +15,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /// One `FlightData` message, made here to be sent or read from the network.
@@ -45,6 +45,9 @@ public final class FlightMessage implements PutMessage {
     private static final byte[] NONE = {};
     private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0);
     private static final int COPY_BYTES = 64 << 10;
+
+    /// A body is passed to gRPC in pieces of this size at most, because gRPC takes only arrays.
+    private static final int DRAIN_BYTES = 4 << 10;
 
     /// Room for the descriptor, tags and lengths.
     private static final int HEAD_BUFFER_BYTES = 64;
@@ -250,8 +253,8 @@ public final class FlightMessage implements PutMessage {
     }
 
     private byte[] encodeHead() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length + appMetadata.length + HEAD_BUFFER_BYTES);
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes, HEAD_BUFFER_BYTES);
+        byte[] bytes = new byte[header.length + appMetadata.length + HEAD_BUFFER_BYTES];
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
             for (String name : path) {
                 out.writeTag(DESCRIPTOR, WireFormat.WIRETYPE_LENGTH_DELIMITED);
@@ -268,11 +271,10 @@ public final class FlightMessage implements PutMessage {
                 out.writeTag(BODY, WireFormat.WIRETYPE_LENGTH_DELIMITED);
                 out.writeUInt32NoTag(bodyBytes);
             }
-            out.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("an array cannot fail", e);
+            throw new UncheckedIOException("the head of a message has no room: path=" + path, e);
         }
-        return bytes.toByteArray();
+        return Arrays.copyOf(bytes, out.getTotalBytesWritten());
     }
 
     /// gRPC drains a message in one go on its way to the network. Tests read it in pieces.
@@ -282,7 +284,13 @@ public final class FlightMessage implements PutMessage {
 
         @Override
         public int drainTo(OutputStream target) throws IOException {
-            int length = (int) transferTo(target);
+            int length = available();
+            target.write(head, headLeft.position(), headLeft.remaining());
+            headLeft.position(head.length);
+            byte[] piece = new byte[Math.min(bodyLeft.remaining(), DRAIN_BYTES)];
+            while (bodyLeft.hasRemaining()) {
+                target.write(piece, 0, read(piece, 0, piece.length));
+            }
             taken = true;
             return length;
         }

@@ -3,6 +3,7 @@ package io.openwit.flight;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
@@ -70,7 +71,10 @@ public final class FlightPut {
         public byte[] parse(InputStream message) {
             byte[] appMetadata = {};
             try {
-                CodedInputStream in = CodedInputStream.newInstance(message.readAllBytes());
+                // `readAllBytes` would allocate 16 KiB for each answer.
+                byte[] bytes =
+                        message instanceof KnownLength ? message.readNBytes(message.available()) : message.readAllBytes();
+                CodedInputStream in = CodedInputStream.newInstance(bytes);
                 for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                     if (tag == APP_METADATA_TAG) {
                         appMetadata = in.readByteArray();

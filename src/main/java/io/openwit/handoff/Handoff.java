@@ -6,6 +6,7 @@ import io.openwit.model.Backoff;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.NodeId;
+import io.openwit.model.Pace;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.model.Wakeup;
@@ -14,6 +15,7 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -53,6 +55,9 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// New batches that are read at once. Reading ahead in small pieces would read each part of the WAL many times.
     private static final int MAX_AHEAD = 256;
 
+    /// Fewer unread bytes are no flood. They are sent in WAL order, which reads each batch only once.
+    private static final long FLOOD_BYTES = 2 << 20;
+
     private static final int BATCHES_PER_COMMIT = 1_000;
     private static final long COMMIT_NANOS = 200_000_000L;
 
@@ -62,6 +67,9 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// The longest wait for news while there are more batches than may be sent.
     private static final long LOOK_NANOS = 20_000_000L;
 
+    /// Without a backlog, each round takes the batches and the answers of this time.
+    private static final Duration GATHER = Duration.ofMillis(20);
+
     private final Follower follower;
     private final Refusals refusals;
     private final Clocks clocks;
@@ -70,6 +78,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private final BatchReader reader;
 
     private final Wakeup wakeup = new Wakeup();
+    private final Pace pace;
     private final DeliveryWindow window;
     private final Lanes lanes;
     private final RandomGenerator random;
@@ -148,6 +157,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         this.random = random;
         readRetryAtNanos = now;
         nextCommitNanos = now;
+        pace = new Pace(GATHER, now);
         reader = new BatchReader(
                 follower, sender, senderEpoch, new SentRows(config.compression(), config.inside()));
         letterWriter = new LetterWriter(refusals, window, lanes, letterThreads, this::news);
@@ -203,15 +213,18 @@ public final class Handoff implements Stepper, AutoCloseable {
             refusals.blockedBy(window.oldest());
         }
         publishSent();
-        return worked;
+        return worked && !isCaughtUp();
     }
 
     @Override
     public void awaitWork(long maxNanos) {
+        long now = clocks.monotonicNanos();
+        if (isCaughtUp() && pace.rest(now, maxNanos)) {
+            return;
+        }
         if (lanes.hasNews() || !requests.isEmpty() || letterWriter.hasNews()) {
             return;
         }
-        long now = clocks.monotonicNanos();
         long wait = maxNanos;
         if (window.done() > committed) {
             wait = Math.min(wait, Math.max(0, nextCommitNanos - now));
@@ -244,6 +257,11 @@ public final class Handoff implements Stepper, AutoCloseable {
         }
     }
 
+    /// Whether every batch of the WAL was sent, and no operator waits.
+    private boolean isCaughtUp() {
+        return outbox.prepared() == null && reader.caughtUp() && !lanes.haveWaiting() && requests.isEmpty();
+    }
+
     /// Called by gRPC's threads.
     private void news() {
         wakeup.wake();
@@ -264,9 +282,10 @@ public final class Handoff implements Stepper, AutoCloseable {
             BatchStream stream = lanes.haveRoom(next.bytes()) ? lane.taking() : null;
             if (stream != null) {
                 outbox.sent();
+                pace.worked(now);
                 lanes.send(stream, next.delivery(), next.messages(), next.bytes(), now);
-                owedAhead += AHEAD_PER_BATCH;
-                if (owedAhead >= MAX_AHEAD) {
+                owedAhead = Math.min(MAX_AHEAD, owedAhead + AHEAD_PER_BATCH);
+                if (owedAhead >= MAX_AHEAD && follower.unreadBytes() > FLOOD_BYTES) {
                     owedAhead = 0;
                     outbox.lookAhead(MAX_AHEAD, now);
                 }

@@ -358,6 +358,16 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         return inFlightBytes == 0 && lanes.stream().allMatch(lane -> lane.readyBatches() == 0);
     }
 
+    /// Whether a batch waits in any lane.
+    boolean haveWaiting() {
+        for (Lane lane : lanes) {
+            if (lane.waiting() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Whether so many more bytes may be in flight. One batch always may.
     boolean haveRoom(int bytes) {
         return inFlightBytes == 0 || inFlightBytes + bytes <= config.maxInFlightBytes();

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -42,7 +43,7 @@ final class BatchInsert {
             insert.setString(1, log.node().value());
             insert.setLong(2, log.logEpoch());
             columns.set(3, "text", batch -> batch.id().toString());
-            columns.set(4, "text", batch -> String.format("%08x", batch.id().incarnation()));
+            columns.set(4, "text", batch -> HexFormat.of().toHexDigits(batch.id().incarnation()));
             columns.set(5, "int8", batch -> batch.id().epoch());
             columns.set(6, "int8", batch -> batch.id().sequence());
             columns.set(7, "text", batch -> batch.tenant().value());

@@ -3,6 +3,7 @@ package io.openwit.metastore;
 import io.openwit.metastore.MetadataTables.Known;
 import io.openwit.model.Backoff;
 import io.openwit.model.Clocks;
+import io.openwit.model.Pace;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 import io.openwit.telemetry.Alarm;
@@ -59,6 +60,9 @@ public final class Metastore implements Stepper {
     /// The longest time between two writes, and so until a restored snapshot is detected.
     private static final long CHECK_NANOS = 5 * SECOND_NANOS;
 
+    /// Without a backlog, each transaction takes the batches of this time.
+    private static final Duration GATHER = Duration.ofMillis(200);
+
     private final MetadataTables tables;
     private final Follower follower;
     private final List<WatchedPosition> watched;
@@ -69,6 +73,7 @@ public final class Metastore implements Stepper {
     private final Telemetry telemetry;
 
     private final Wakeup pause = new Wakeup();
+    private final Pace pace;
     private final List<BatchRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
     private final Map<String, Long> lastSampled = new HashMap<>();
@@ -143,6 +148,7 @@ public final class Metastore implements Stepper {
         nextCommitNanos = now;
         nextCareNanos = now;
         askedNanos = now;
+        pace = new Pace(GATHER, now);
     }
 
     /// Why this process may not write to Postgres any more: another start of the node has replaced it. Empty if none
@@ -186,10 +192,11 @@ public final class Metastore implements Stepper {
             Known before = known == null ? connect() : known;
             firstAttempt.countDown();
             read();
-            boolean worked = write(before, now);
+            boolean hasBacklog = pending.size() == BATCHES_PER_TRANSACTION;
+            write(before, now);
             commitPosition(now);
             forget(now);
-            return worked;
+            return hasBacklog;
         } catch (StaleNodeException e) {
             String why = "Postgres at " + tables.shown() + ": " + e.getMessage();
             replaced = why;
@@ -217,7 +224,7 @@ public final class Metastore implements Stepper {
         } else if (now - retryAtNanos < 0) {
             // New batches do not end this pause, because none are read before the next attempt.
             pause.await(Math.min(wait, retryAtNanos - now));
-        } else {
+        } else if (!pace.rest(now, wait)) {
             follower.awaitMore(wait);
         }
     }
@@ -315,9 +322,12 @@ public final class Metastore implements Stepper {
         return behind ? readTo.bytes() : Math.max(readTo.bytes(), follower.durable().bytes());
     }
 
-    private boolean write(Known before, long now) throws IOException {
+    private void write(Known before, long now) throws IOException {
         Known after = before;
         boolean hasBatches = !pending.isEmpty();
+        if (hasBatches) {
+            pace.worked(now);
+        }
         if (hasBatches || !samples.isEmpty() || now - nextCheckNanos >= 0) {
             long position = complete();
             told = Math.max(told, position);
@@ -332,7 +342,6 @@ public final class Metastore implements Stepper {
             toldFailed = failures;
             failedToTell = false;
         }
-        return hasBatches;
     }
 
     private void written(long now) {

@@ -1,5 +1,7 @@
 package io.openwit.model;
 
+import java.util.HexFormat;
+
 /// The permanent name of a batch. `n1-5e0f93aa-3-8192` consists of node, incarnation, epoch and sequence number.
 ///
 /// The ingest node assigns the id when it appends the batch, and writes it to the batch's frame. It never changes, even
@@ -61,6 +63,6 @@ public record BatchId(NodeId node, int incarnation, long epoch, long sequence) i
 
     @Override
     public String toString() {
-        return node + "-" + String.format("%08x", incarnation) + "-" + epoch + "-" + sequence;
+        return node + "-" + HexFormat.of().toHexDigits(incarnation) + "-" + epoch + "-" + sequence;
     }
 }

@@ -9,7 +9,7 @@ public interface Stepper {
     ///
     /// The method handles expected failures (disk, network, Postgres) itself. An exception means a mistake in the code.
     ///
-    /// @return whether it did anything; if not, the caller calls [#awaitWork] before the next step
+    /// @return whether more work may be due at once; if not, the caller calls [#awaitWork] before the next step
     boolean step();
 
     /// Returns when there may be work, and after `maxNanos` at the latest.

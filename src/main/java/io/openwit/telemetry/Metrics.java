@@ -173,10 +173,14 @@ public final class Metrics {
             "openwit_follower_lag_bytes", "bytes",
             "WAL bytes that a follower has not processed",
             FOLLOWER);
-    public final Histogram followerLagSeconds = seconds(
-            "openwit_follower_lag_seconds",
+    public final Histogram followerLagSeconds = histogram(
+            "openwit_follower_lag_seconds", "seconds",
             "Time from the arrival of a batch until a follower has processed it",
-            FOLLOWER);
+            FOLLOWER)
+            .unit(Unit.SECONDS)
+            .classicUpperBounds(SECONDS)
+            .withExemplars()
+            .register(registry);
     public final Counter walCorruptGroups = counter(
             "openwit_wal_corrupt_groups_total", "groups",
             "Corrupt groups found below the durable position of the WAL");
@@ -382,12 +386,12 @@ public final class Metrics {
     /// Creates a counter. The library removes `_total` from the name and adds it again in the output.
     private Counter counter(String name, String unit, String help, Label... labels) {
         String[] labelNames = define(name, "counter", unit, help, labels);
-        return Counter.builder().name(name).help(help).labelNames(labelNames).register(registry);
+        return Counter.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
     }
 
     private Gauge gauge(String name, String unit, String help, Label... labels) {
         String[] labelNames = define(name, "gauge", unit, help, labels);
-        return Gauge.builder().name(name).help(help).labelNames(labelNames).register(registry);
+        return Gauge.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
     }
 
     private Histogram seconds(String name, String help, Label... labels) {
@@ -398,7 +402,8 @@ public final class Metrics {
     }
 
     private Histogram.Builder histogram(String name, String unit, String help, Label... labels) {
-        return Histogram.builder().name(name).help(help).labelNames(define(name, "histogram", unit, help, labels));
+        String[] labelNames = define(name, "histogram", unit, help, labels);
+        return Histogram.builder().name(name).help(help).labelNames(labelNames).classicOnly().withoutExemplars();
     }
 
     /// Notes the definition of a metric, and returns the names of its labels.

@@ -9,6 +9,8 @@ import io.openwit.model.Clocks;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The metrics, alarms and spans of a process. Thread-safe.
@@ -25,6 +27,8 @@ public final class Telemetry {
     /// Histogram of each stage, by ordinal. Looked up only once, because some stages are recorded hundreds of thousands
     /// of times a second.
     private final DistributionDataPoint[] stages;
+
+    private final Map<String, Lag> lags = new ConcurrentHashMap<>();
 
     /// @param spans receives the spans; [OpenTelemetry#noop] if they are not exported
     public Telemetry(Clocks clocks, OpenTelemetry spans) {
@@ -59,14 +63,36 @@ public final class Telemetry {
         stages[stage.ordinal()].observe(nanos / 1e9);
     }
 
-    /// Records the time from the arrival of a batch until a follower has processed it, with the batch as an exemplar.
+    /// Records the time from the arrival of a batch until a follower has processed it. Some batches become exemplars.
+    /// Only the follower's thread calls this with its name.
     ///
     /// @param arrivalNanos nanoseconds since 1970
     public void followed(String follower, BatchId batch, long arrivalNanos) {
-        metrics.followerLagSeconds
-                .labelValues(follower)
-                .observeWithExemplar(
-                        Math.max(0, clocks.wallNanos() - arrivalNanos) / 1e9, Labels.of("batch_id", batch.toString()));
+        lags.computeIfAbsent(follower, name -> new Lag(metrics.followerLagSeconds.labelValues(name)))
+                .observe(batch, arrivalNanos, clocks.wallNanos());
+    }
+
+    /// The histogram of one follower.
+    private static final class Lag {
+        /// An exemplar costs many times as much as an observation, and a histogram keeps only one for each bucket.
+        private static final long EXEMPLAR_NANOS = 10_000_000L;
+
+        private final DistributionDataPoint seconds;
+        private long exemplarNanos = -EXEMPLAR_NANOS;
+
+        Lag(DistributionDataPoint seconds) {
+            this.seconds = seconds;
+        }
+
+        void observe(BatchId batch, long arrivalNanos, long wallNanos) {
+            double lag = Math.max(0, wallNanos - arrivalNanos) / 1e9;
+            if (Math.abs(wallNanos - exemplarNanos) < EXEMPLAR_NANOS) {
+                seconds.observe(lag);
+            } else {
+                exemplarNanos = wallNanos;
+                seconds.observeWithExemplar(lag, Labels.of("batch_id", batch.toString()));
+            }
+        }
     }
 
     /// A running stage. When it is closed, it adds one observation to `openwit_stage_seconds` and ends its span.

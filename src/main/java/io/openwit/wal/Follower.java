@@ -162,6 +162,11 @@ public final class Follower {
         return Math.max(0, segments.durable() - passed(advanced));
     }
 
+    /// Durable bytes of the WAL behind the cursor. Thread-safe.
+    public long unreadBytes() {
+        return Math.max(0, segments.durable() - cursor.position());
+    }
+
     /// The position before which this follower has nothing left to do, forced or not. Thread-safe.
     public long doneBytes() {
         return passed(advanced);
