@@ -23,6 +23,8 @@ final class WholeInput extends InputStream {
     /// Decompresses a whole body.
     @FunctionalInterface
     interface OneStep {
+        /// Writes the content into at most `room` bytes of `out`, from `offset`.
+        ///
         /// @return the bytes written; 0 if the body is not accepted, and then the room in `out` is undefined
         int decompress(byte[] packed, int length, byte[] out, int offset, int room);
     }
