@@ -44,6 +44,7 @@ final class WholeNode implements AutoCloseable {
 
     void start() throws CommandException, IOException, InterruptedException {
         runtime.start();
+        runtime.awaitEmbeddedPostgres();
     }
 
     Config config() {

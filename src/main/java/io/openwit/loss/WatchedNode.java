@@ -1,6 +1,7 @@
 package io.openwit.loss;
 
 import io.openwit.handoff.EndpointHistory;
+import io.openwit.metastore.ArchiveExtent;
 import io.openwit.metastore.ArchiveTables;
 import io.openwit.model.BatchId;
 import java.io.IOException;
@@ -41,13 +42,15 @@ public record WatchedNode(
             return new Start(epoch, walEnd, Optional.empty());
         }
 
-        /// @param index of the node's archive. It describes the earlier disk until this start updates it
-        public static Start withoutWal(long epoch, OwnArchive archive, ArchiveTables index) {
+        /// @param index of the node's archive. It describes the earlier disk until this start updates it. Empty if
+        ///     Postgres is new
+        public static Start withoutWal(long epoch, OwnArchive archive, Optional<ArchiveTables> index) {
             if (!archive.days().isEmpty()) {
                 return new Start(epoch, Long.MAX_VALUE, Optional.empty());
             }
             try {
-                return new Start(epoch, 0, index.extent().map(held -> "at least " + held.rows() + " rows in "
+                Optional<ArchiveExtent> extent = index.isEmpty() ? Optional.empty() : index.get().extent();
+                return new Start(epoch, 0, extent.map(held -> "at least " + held.rows() + " rows in "
                         + held.bytes() + " bytes, of the days " + held.first() + " to " + held.last()));
             } catch (IOException e) {
                 LOG.warning("it is unknown whether an earlier disk of this node had an archive: " + e.getMessage());

@@ -44,6 +44,7 @@ import org.tukaani.xz.XZInputStream;
 /// DIR/lock        held while a process uses the directory
 /// DIR/password    mode 0600
 /// DIR/data/       the cluster; created as data.new and renamed, so that an incomplete one is never used
+/// DIR/epoch       see EpochNote
 /// DIR/server.log  the server's log since its last start
 /// DIR/command.log the output of the last initdb or pg_ctl
 /// ```
@@ -60,7 +61,9 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(EmbeddedPostgresServer.class.getName());
     private static final String BINARIES = "/postgres-linux-x86_64.txz";
     private static final String USER = "openwit";
+    private static final String DATA = "data";
     private static final int PORTS_TO_TRY = 5;
+    private static final int LOOKS_PER_SECOND = 10;
     private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     private static final FileAttribute<Set<PosixFilePermission>> OWNER_READS =
@@ -108,6 +111,11 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             lock.close();
             throw e;
         }
+    }
+
+    /// Whether a cluster may have been created in the directory.
+    public static boolean hasData(Path dir) {
+        return !Files.notExists(dir.resolve(DATA));
     }
 
     private EmbeddedPostgresServer(Path dir, Path binaries, FileChannel lock, RandomGenerator random)
@@ -161,7 +169,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     }
 
     private Path data() {
-        return dir.resolve("data");
+        return dir.resolve(DATA);
     }
 
     private Path passwordFile() {
@@ -170,6 +178,9 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     private void makeCluster(RandomGenerator random) throws IOException {
         Path unfinished = dir.resolve("data.new");
+        if (Files.exists(unfinished)) {
+            awaitOrphansWith("--pgdata=" + unfinished);
+        }
         deleteTree(unfinished);
         Files.deleteIfExists(passwordFile());
         byte[] secret = new byte[24];
@@ -189,6 +200,23 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
                 "--locale=C"));
         Files.move(unfinished, data(), ATOMIC_MOVE);
         forceDirectory(dir);
+    }
+
+    /// Waits for the `initdb` of a killed node, which would write into the new cluster, or delete it.
+    private static void awaitOrphansWith(String argument) throws IOException {
+        for (int look = 0; look < COMMAND_LIMIT_SECONDS * LOOKS_PER_SECOND; look++) {
+            if (ProcessHandle.allProcesses().noneMatch(process -> process.info().arguments()
+                    .filter(arguments -> List.of(arguments).contains(argument)).isPresent())) {
+                return;
+            }
+            try {
+                Thread.sleep(1000 / LOOKS_PER_SECOND);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("interrupted while waiting for the initdb of an earlier process", e);
+            }
+        }
+        throw new IOException("the initdb of an earlier process does not end: " + argument);
     }
 
     /// Stops a server that a killed node left running, or deletes the `postmaster.pid` that it left.

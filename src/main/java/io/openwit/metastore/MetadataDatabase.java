@@ -18,6 +18,8 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
@@ -55,6 +57,9 @@ public final class MetadataDatabase implements AutoCloseable {
     private final String absence;
     private final HikariDataSource pool;
 
+    /// The database that takes all calls in place of this one; null except after [#later].
+    private final @Nullable Future<MetadataDatabase> starting;
+
     /// Whether the tables are known to have the right version. Any failure clears it, because afterwards another or an
     /// empty Postgres may answer.
     private volatile boolean prepared;
@@ -65,6 +70,7 @@ public final class MetadataDatabase implements AutoCloseable {
     public MetadataDatabase(String connectionString, int maxConnections) throws MetastoreConfigException {
         address = PostgresAddress.parse(connectionString);
         absence = "";
+        starting = null;
         HikariConfig config = new HikariConfig();
         config.setPoolName("metastore");
         config.setJdbcUrl(address.url());
@@ -83,13 +89,31 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// A database that connects to nothing. Every call fails with an [IOException] that gives the reason.
     public static MetadataDatabase absent(String reason) {
-        return new MetadataDatabase(reason);
+        return new MetadataDatabase(reason, null);
     }
 
-    private MetadataDatabase(String absence) {
+    /// A database whose Postgres is still starting. Each call first waits for `starting`, whose owner limits that time
+    /// and closes its result.
+    public static MetadataDatabase later(Future<MetadataDatabase> starting) {
+        return new MetadataDatabase("Postgres is starting", starting);
+    }
+
+    private MetadataDatabase(String absence, @Nullable Future<MetadataDatabase> starting) {
         this.absence = absence;
+        this.starting = starting;
         address = null;
         pool = new HikariDataSource();
+    }
+
+    private static MetadataDatabase await(Future<MetadataDatabase> starting) throws IOException {
+        try {
+            return starting.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while Postgres starts", e);
+        } catch (ExecutionException e) {
+            throw new IOException("Postgres does not start: " + e.getCause(), e);
+        }
     }
 
     /// @throws IOException there is no Postgres to connect to
@@ -121,6 +145,9 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Host, port and database, without credentials, for messages.
     public String shown() {
+        if (starting != null && starting.state() == Future.State.SUCCESS) {
+            return starting.resultNow().shown();
+        }
         return address == null ? "no address" : address.shown();
     }
 
@@ -129,6 +156,10 @@ public final class MetadataDatabase implements AutoCloseable {
     /// @throws MetastoreConfigException credentials or database are refused, or the tables are newer than this program
     /// @throws IOException Postgres cannot be reached, or failed
     public synchronized void prepare() throws MetastoreConfigException, IOException {
+        if (starting != null) {
+            await(starting).prepare();
+            return;
+        }
         if (prepared) {
             return;
         }
@@ -230,6 +261,9 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// @throws IOException Postgres cannot be reached, or failed
     <T> T ask(Query<T> query) throws IOException {
+        if (starting != null) {
+            return await(starting).ask(query);
+        }
         requireAddress();
         try (Connection connection = pool.getConnection()) {
             return query.run(connection);

@@ -11,6 +11,7 @@ import io.openwit.loss.LossWatch;
 import io.openwit.loss.OwnArchive;
 import io.openwit.loss.WatchedEndpoint;
 import io.openwit.loss.WatchedNode;
+import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.FailedBatch;
 import io.openwit.wal.Follower;
 import java.io.IOException;
@@ -48,9 +49,11 @@ final class LossComponent {
         });
         OwnArchive archive = new OwnArchive(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ConfigKeys.ARCHIVE_ENABLED));
+        Optional<ArchiveTables> index =
+                metadata.isNew() ? Optional.empty() : Optional.of(metadata.archive(node.node(), node.epoch()));
         WatchedNode.Start start = hadWal
                 ? WatchedNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
-                : WatchedNode.Start.withoutWal(node.epoch(), archive, metadata.archive(node.node(), node.epoch()));
+                : WatchedNode.Start.withoutWal(node.epoch(), archive, index);
         WatchedNode watched = new WatchedNode(
                 wiring.directory().path().toAbsolutePath(),
                 start,

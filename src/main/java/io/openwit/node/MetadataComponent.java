@@ -8,7 +8,6 @@ import io.openwit.metastore.BatchFinder;
 import io.openwit.metastore.BatchHistory;
 import io.openwit.metastore.BatchTables;
 import io.openwit.metastore.ControlTables;
-import io.openwit.metastore.EmbeddedPostgresServer;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.metastore.NodeBatches;
@@ -16,7 +15,6 @@ import io.openwit.metastore.StartQueries;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.process.CommandException;
-import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,42 +25,22 @@ import org.jspecify.annotations.Nullable;
 /// The Postgres of an ingest node: an embedded one in the node's directory, or the one that the configuration names.
 public final class MetadataComponent {
     private final Wiring wiring;
-    private final @Nullable EmbeddedPostgresServer embedded;
+    private final @Nullable MetadataStart embedded;
     private final MetadataDatabase database;
     private final BatchTables batches;
     private final StartQueries queries;
 
-    /// Starts the embedded Postgres, if there is one. Does not connect yet.
-    ///
-    /// @param hasWal whether the node has a WAL already; if so, it also starts without Postgres
-    static MetadataComponent start(Wiring wiring, boolean hasWal) throws CommandException {
+    /// Begins to start the embedded Postgres, if there is one. Does not wait for any Postgres.
+    static MetadataComponent start(Wiring wiring) throws CommandException {
+        long maxBytes = maxBytes(wiring);
         Optional<String> connection = wiring.get(ConfigKeys.POSTGRES);
-        if (connection.isPresent()) {
-            return connect(wiring, null, connection.get());
+        if (connection.isEmpty()) {
+            MetadataStart embedded = new MetadataStart(wiring);
+            return new MetadataComponent(wiring, embedded, embedded.database(), maxBytes);
         }
-        EmbeddedPostgresServer embedded;
         try {
-            embedded = EmbeddedPostgresServer.start(
-                    wiring.directory().resolve("postgres"),
-                    binariesCache(wiring.directory().resolve("postgres-binaries")),
-                    wiring.random());
-        } catch (IOException e) {
-            String why = "the embedded Postgres does not start: " + e.getMessage();
-            if (!hasWal) {
-                throw CommandException.failed(why, e);
-            }
-            wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
-                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs");
-            return new MetadataComponent(wiring, null, MetadataDatabase.absent(why), maxBytes(wiring));
-        }
-        return connect(wiring, embedded, embedded.connectionString());
-    }
-
-    private static MetadataComponent connect(Wiring wiring, @Nullable EmbeddedPostgresServer embedded, String address)
-            throws CommandException {
-        try {
-            MetadataDatabase database = new MetadataDatabase(address, wiring.get(ConfigKeys.POSTGRES_CONNECTIONS));
-            return new MetadataComponent(wiring, embedded, database, maxBytes(wiring));
+            int connections = wiring.get(ConfigKeys.POSTGRES_CONNECTIONS);
+            return new MetadataComponent(wiring, null, new MetadataDatabase(connection.get(), connections), maxBytes);
         } catch (MetastoreConfigException e) {
             throw misconfigured(e);
         }
@@ -106,7 +84,7 @@ public final class MetadataComponent {
     }
 
     private MetadataComponent(
-            Wiring wiring, @Nullable EmbeddedPostgresServer embedded, MetadataDatabase database, long maxBytes) {
+            Wiring wiring, @Nullable MetadataStart embedded, MetadataDatabase database, long maxBytes) {
         this.wiring = wiring;
         this.embedded = embedded;
         this.database = database;
@@ -128,8 +106,31 @@ public final class MetadataComponent {
         }
     }
 
-    /// The last epoch of the node that Postgres knows; see [StartQueries#lastEpoch].
+    /// Whether this start creates an embedded Postgres, which the start therefore need not ask.
+    boolean isNew() {
+        return embedded != null && embedded.isNew();
+    }
+
+    /// Waits until the embedded Postgres runs, if there is one.
+    ///
+    /// @throws CommandException it does not start
+    void awaitEmbedded() throws CommandException, InterruptedException {
+        if (embedded != null) {
+            embedded.await();
+        }
+    }
+
+    /// The last epoch of the node that Postgres knows, or a higher one; see [StartQueries#lastEpoch].
     OptionalLong lastEpoch(NodeId node, boolean hasWal) throws CommandException, InterruptedException {
+        if (embedded != null && !hasWal && !embedded.isNew()) {
+            // The node needs the key of this Postgres too, and would wait for ever for one that does not start.
+            embedded.await();
+        } else if (embedded != null) {
+            OptionalLong bound = embedded.epochBound();
+            if (bound.isPresent()) {
+                return bound;
+            }
+        }
         try {
             return queries.lastEpoch(batches, node, hasWal);
         } catch (MetastoreConfigException e) {
@@ -137,10 +138,19 @@ public final class MetadataComponent {
         }
     }
 
-    /// The fingerprint key that all nodes of this Postgres share. Waits for Postgres as long as it takes.
+    /// Call this before Postgres is told the epoch of this start.
+    void noteEpoch(long epoch) throws IOException {
+        if (embedded != null) {
+            embedded.noteEpoch(epoch);
+        }
+    }
+
+    /// The fingerprint key that all nodes of this Postgres share. Waits for Postgres as long as it takes, unless it is
+    /// a new embedded one, which has no key and no other node.
     FingerprintKey sharedKey() throws CommandException, InterruptedException {
+        FingerprintKey drawn = new FingerprintKey(wiring.random().nextLong(), wiring.random().nextLong());
         try {
-            return queries.sharedKey(new FingerprintKey(wiring.random().nextLong(), wiring.random().nextLong()));
+            return isNew() ? drawn : queries.sharedKey(drawn);
         } catch (MetastoreConfigException e) {
             throw misconfigured(e);
         }
@@ -165,9 +175,10 @@ public final class MetadataComponent {
     }
 
     void stop() throws IOException {
-        database.close();
-        if (embedded != null) {
-            embedded.close();
+        if (embedded == null) {
+            database.close();
+        } else {
+            embedded.stop();
         }
     }
 }

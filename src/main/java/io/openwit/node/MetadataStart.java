@@ -1,51 +1,118 @@
 package io.openwit.node;
 
+import io.openwit.config.ConfigKeys;
+import io.openwit.disk.FileDisk;
+import io.openwit.metastore.EmbeddedPostgresServer;
+import io.openwit.metastore.EpochNote;
+import io.openwit.metastore.MetadataDatabase;
+import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.process.CommandException;
+import io.openwit.process.Release;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
-/// Starts the metadata component in the background, because an embedded Postgres takes seconds. Storage is opened
-/// meanwhile.
+/// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
+/// its doors meanwhile, if it can tell without Postgres which epochs Postgres knows.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 
-    private final FutureTask<MetadataComponent> starting;
+    private final Wiring wiring;
+    private final Path directory;
+    private final EpochNote note;
+    private final boolean isNew;
+    private final CompletableFuture<MetadataDatabase> database;
 
-    private MetadataStart(FutureTask<MetadataComponent> starting) {
-        this.starting = starting;
+    // Both are set before `database` is complete.
+    private volatile @Nullable EmbeddedPostgresServer server;
+    private volatile @Nullable CommandException failure;
+
+    MetadataStart(Wiring wiring) {
+        this.wiring = wiring;
+        directory = wiring.directory().resolve("postgres");
+        note = new EpochNote(new FileDisk(), directory, Release.version(), wiring.get(ConfigKeys.NODE_ID_KEY));
+        isNew = !EmbeddedPostgresServer.hasData(directory);
+        database = CompletableFuture.supplyAsync(
+                this::start, task -> Thread.ofPlatform().name("metadata-start").daemon(true).start(task));
     }
 
-    static MetadataStart begin(Wiring wiring) throws IOException {
-        boolean hasWal = IngestComponent.hasWal(wiring);
-        FutureTask<MetadataComponent> starting = new FutureTask<>(() -> MetadataComponent.start(wiring, hasWal));
-        Thread.ofPlatform().name("metadata-start").daemon(true).start(starting);
-        return new MetadataStart(starting);
-    }
-
-    /// The started component.
-    ///
-    /// @throws CommandException it does not start; the message says why
-    MetadataComponent await() throws CommandException, InterruptedException {
+    private MetadataDatabase start() {
         try {
-            return starting.get();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof CommandException known) {
-                throw known;
-            }
-            throw new IllegalStateException("the metadata component does not start", e.getCause());
+            EmbeddedPostgresServer started = EmbeddedPostgresServer.start(
+                    directory,
+                    MetadataComponent.binariesCache(wiring.directory().resolve("postgres-binaries")),
+                    wiring.random());
+            server = started;
+            return prepared(
+                    new MetadataDatabase(started.connectionString(), wiring.get(ConfigKeys.POSTGRES_CONNECTIONS)));
+        } catch (IOException | MetastoreConfigException e) {
+            String why = "the embedded Postgres does not start: " + e.getMessage();
+            failure = CommandException.failed(why, e);
+            wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
+                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs");
+            return MetadataDatabase.absent(why);
         }
     }
 
+    private static MetadataDatabase prepared(MetadataDatabase database) {
+        try {
+            database.prepare();
+        } catch (IOException | MetastoreConfigException e) {
+            LOG.log(Level.FINE, "the tables are not ready; their first user tries again and reports the failure", e);
+        }
+        return database;
+    }
+
+    /// A database whose calls wait for the end of the start.
+    MetadataDatabase database() {
+        return MetadataDatabase.later(database);
+    }
+
+    /// Whether this start creates the Postgres, which therefore knows nothing.
+    boolean isNew() {
+        return isNew;
+    }
+
+    /// No epoch of the node in Postgres is higher than this one. Empty if only Postgres can tell.
+    OptionalLong epochBound() {
+        return isNew ? OptionalLong.of(0) : note.read();
+    }
+
+    /// Call this before Postgres is told the epoch.
+    void noteEpoch(long epoch) throws IOException {
+        note.write(epoch);
+    }
+
+    /// Waits until Postgres runs.
+    ///
+    /// @throws CommandException it does not start; the message says why
+    void await() throws CommandException, InterruptedException {
+        try {
+            database.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the embedded Postgres does not start", e.getCause());
+        }
+        CommandException failed = failure;
+        if (failed != null) {
+            throw failed;
+        }
+    }
+
+    /// Waits for the end of the start, so that no server is left behind.
     void stop() throws IOException {
         try {
-            await().stop();
-        } catch (CommandException e) {
-            LOG.log(Level.FINE, "the metadata component did not start, so there is nothing to stop", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            database.join().close();
+        } finally {
+            EmbeddedPostgresServer started = server;
+            if (started != null) {
+                started.close();
+            }
         }
     }
 }

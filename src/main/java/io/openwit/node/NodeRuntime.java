@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Start: directory, storage, metadata and WAL with its followers, admin address, gateway, doors. Stop: doors (requests
 /// in flight are answered), gateway, WAL (its followers get `shutdown.timeout_ms` to catch up), storage, Postgres,
-/// directory.
+/// directory. The embedded Postgres, and the SQL engine of a standalone node, start in the background.
 public final class NodeRuntime {
     private static final Logger LOG = Logger.getLogger(NodeRuntime.class.getName());
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
@@ -45,6 +46,7 @@ public final class NodeRuntime {
 
     private @Nullable Telemetry telemetry;
     private volatile LongSupplier followerLag = () -> 0;
+    private volatile Optional<MetadataComponent> postgres = Optional.empty();
 
     /// @param fatal called when a disk has failed; does not return
     public NodeRuntime(Config config, Consumer<String> fatal) {
@@ -94,9 +96,20 @@ public final class NodeRuntime {
         Startup startup = new Startup(wiring, goodbyes, stops);
         startup.run();
         followerLag = startup.followerLag();
+        postgres = startup.postgres();
         LOG.log(Level.INFO, "node ready: node={0} role={1} directory={2}", new Object[] {
             config.get(ConfigKeys.NODE_ID_KEY), wiring.role().label(), directory.path()
         });
+    }
+
+    /// Waits until the embedded Postgres runs, which may be later than the doors open. Call this after [#start].
+    ///
+    /// @throws CommandException Postgres does not start; the message says why
+    public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
+        Optional<MetadataComponent> used = postgres;
+        if (used.isPresent()) {
+            used.get().awaitEmbedded();
+        }
     }
 
     /// Stopped last, so that the file has the events of the other components.

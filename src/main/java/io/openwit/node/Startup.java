@@ -33,6 +33,7 @@ final class Startup {
     private final Predicate<String> gateways;
     private final AdminComponent admin;
     private LongSupplier followerLag = () -> 0;
+    private Optional<MetadataComponent> postgres = Optional.empty();
 
     /// Reads the tokens files.
     ///
@@ -72,8 +73,13 @@ final class Startup {
         return followerLag;
     }
 
+    /// Empty if this node uses no Postgres.
+    Optional<MetadataComponent> postgres() {
+        return postgres;
+    }
+
     private ClusterComponent standaloneNode() throws CommandException, IOException, InterruptedException {
-        MetadataStart metadata = beginMetadata();
+        MetadataComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         Optional<StorageComponent> storage = Optional.empty();
         if (FlightEndpoints.isStorageInside(wiring.config())) {
@@ -98,6 +104,7 @@ final class Startup {
             startControl(cluster);
         }
         watchForSuccessor(cluster, ingest, kafka);
+        storage.ifPresent(StorageComponent::openSqlInBackground);
         return cluster;
     }
 
@@ -116,7 +123,7 @@ final class Startup {
     }
 
     private ClusterComponent ingestNode() throws CommandException, IOException, InterruptedException {
-        MetadataStart metadata = beginMetadata();
+        MetadataComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
         openAdmin(cluster);
@@ -128,7 +135,7 @@ final class Startup {
 
     private ClusterComponent storageNode() throws CommandException, IOException, InterruptedException {
         ClusterComponent cluster = joinCluster();
-        startStorage(Optional.empty());
+        startStorage(Optional.empty()).openSql();
         cluster.refuseSecondNode();
         followDrain(cluster, Optional.empty());
         openAdmin(cluster);
@@ -137,14 +144,14 @@ final class Startup {
     }
 
     private ClusterComponent controlNode() throws CommandException, IOException, InterruptedException {
-        MetadataStart metadata = beginMetadata();
+        MetadataComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
-        followDrain(cluster, Optional.of(metadata.await()));
+        followDrain(cluster, Optional.of(metadata));
         openAdmin(cluster);
         if (cluster.canLead()) {
             // The admin port is open meanwhile, and shows the alarm.
-            metadata.await().awaitPostgres();
+            metadata.awaitPostgres();
         }
         replacePredecessor(cluster);
         if (cluster.canLead()) {
@@ -153,9 +160,10 @@ final class Startup {
         return cluster;
     }
 
-    private MetadataStart beginMetadata() throws IOException {
-        MetadataStart metadata = MetadataStart.begin(wiring);
+    private MetadataComponent beginMetadata() throws CommandException {
+        MetadataComponent metadata = MetadataComponent.start(wiring);
         stops.add("metadata", metadata::stop);
+        postgres = Optional.of(metadata);
         return metadata;
     }
 
@@ -187,7 +195,7 @@ final class Startup {
     }
 
     /// @param storage empty if batches go to the configured endpoints
-    private IngestComponent startIngest(ClusterComponent cluster, MetadataStart metadata,
+    private IngestComponent startIngest(ClusterComponent cluster, MetadataComponent metadata,
             Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();
@@ -196,8 +204,9 @@ final class Startup {
                         .orElseGet(() -> FlightEndpoints.of(wiring.config())),
                 wiring.get(ConfigKeys.FLIGHT_TOKEN_FILE),
                 storage.map(StorageComponent::inside));
-        IngestComponent ingest = IngestComponent.start(wiring, metadata.await(), target, gateways);
+        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways);
         stops.add("ingest node", ingest::stop);
+        metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest::lagBytes;
         admin.show(ingest);
         cluster.state().countWaiting(ingest.node()::waiting);
@@ -208,8 +217,8 @@ final class Startup {
         return ingest;
     }
 
-    private void followDrain(ClusterComponent cluster, Optional<MetadataComponent> postgres) {
-        cluster.follow(postgres);
+    private void followDrain(ClusterComponent cluster, Optional<MetadataComponent> metadata) {
+        cluster.follow(metadata);
         stops.add("drain", cluster::stopFollowing);
     }
 

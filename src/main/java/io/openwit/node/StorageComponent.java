@@ -24,9 +24,12 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.logging.Logger;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
 final class StorageComponent {
+    private static final Logger LOG = Logger.getLogger(StorageComponent.class.getName());
+
     /// The streams of this process that are served at the same time: three of the handoff, and more only while batches
     /// are refused or sent again.
     private static final int MAX_STREAMS_INSIDE = 32;
@@ -86,6 +89,22 @@ final class StorageComponent {
     private StorageComponent(Wiring wiring, StorageNode storage) {
         this.wiring = wiring;
         this.storage = storage;
+    }
+
+    /// Returns when queries can be answered.
+    void openSql() throws IOException {
+        storage.openSql();
+    }
+
+    /// Loads the SQL engine while the node takes rows. Queries wait for it.
+    void openSqlInBackground() {
+        Thread.ofPlatform().name("storage-sql-start").daemon(true).start(() -> {
+            try {
+                openSql();
+            } catch (IOException e) {
+                LOG.severe("rows are stored, but queries fail, and each of them tries again: " + e.getMessage());
+            }
+        });
     }
 
     /// The connection of this process's own handoff to the storage.

@@ -18,7 +18,6 @@ import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -79,10 +78,6 @@ public final class StorageNode implements AutoCloseable {
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
             FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
             return new StorageNode(opened, store, copies, lander, sql, shared, servers, executor);
-        } catch (SQLException e) {
-            IOException failure = new IOException("the SQL engine of storage failed: " + e.getMessage(), e);
-            closeAll(opened, failure);
-            throw failure;
         } catch (IOException | RuntimeException e) {
             closeAll(opened, e);
             throw e;
@@ -122,6 +117,11 @@ public final class StorageNode implements AutoCloseable {
         this.shared = shared;
         this.servers = servers;
         this.executor = executor;
+    }
+
+    /// Loads the SQL engine, which the first query does otherwise. May be called by any thread.
+    public void openSql() throws IOException {
+        sql.openEngine();
     }
 
     /// Starts the Flight server.

@@ -86,6 +86,7 @@ public final class RunningStorage implements AutoCloseable {
     public RunningStorage(Disk disk, StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks)
             throws IOException {
         node = StorageNode.open(disk, config, tokens, clocks, new Random(7), telemetry, streams, Thread.ofPlatform());
+        node.openSql();
         node.start();
         node.startInside(streams);
         run("storage-lander", node.lander());

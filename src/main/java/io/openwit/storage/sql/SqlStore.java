@@ -5,6 +5,7 @@ import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
 import static io.openwit.storage.sql.QueryFailedException.Reason.FORBIDDEN;
 import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
 import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
+import static java.util.Objects.requireNonNull;
 
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
@@ -27,6 +28,7 @@ import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.apache.arrow.memory.BufferAllocator;
 import org.duckdb.DuckDBConnection;
+import org.jspecify.annotations.Nullable;
 
 /// Runs SQL over the Parquet files and the landing files. Thread-safe.
 ///
@@ -55,11 +57,12 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     /// Guards the engine.
     private final ReentrantLock lock = new ReentrantLock();
 
-    private Engine engine;
+    /// Null until its first use, because it takes a second to load.
+    private @Nullable Engine engine;
+
     private boolean closed;
 
-    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator, Thread.Builder.OfPlatform threads)
-            throws SQLException, IOException {
+    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator, Thread.Builder.OfPlatform threads) {
         this.store = store;
         this.copies = copies;
         this.config = store.config;
@@ -67,7 +70,20 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         this.allocator = allocator;
         this.slots = new Semaphore(config.maxQueries());
         this.threads = new QueryThreads(threads);
-        this.engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+    }
+
+    /// Opens the engine, unless it is open or this store is closed. Queries wait meanwhile.
+    public void openEngine() throws IOException {
+        lock.lock();
+        try {
+            if (engine == null && !closed) {
+                engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+            }
+        } catch (SQLException | LinkageError e) {
+            throw new IOException("the SQL engine of storage failed: " + e.getMessage(), e);
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override
@@ -150,7 +166,11 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             if (closed) {
                 throw new QueryFailedException(FAILED, "storage is stopping");
             }
-            return engine;
+            openEngine();
+            return requireNonNull(engine);
+        } catch (IOException e) {
+            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", e.getMessage());
+            throw new QueryFailedException(FAILED, "the SQL engine cannot be opened; the log of the node says why", e);
         } finally {
             lock.unlock();
         }
@@ -262,8 +282,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     public void close() throws SQLException {
         lock.lock();
         try {
-            if (!closed) {
-                closed = true;
+            boolean wasOpen = !closed;
+            closed = true;
+            if (wasOpen && engine != null) {
                 engine.close();
             }
         } finally {

@@ -1,0 +1,52 @@
+package io.openwit.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A node takes rows while its embedded Postgres starts.
+class EmbeddedStartTest {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void doorsOpenBeforePostgresRunsWithAnEpochAboveAllThatItKnows() throws Exception {
+        Path note = directory.resolve("data/postgres/epoch");
+        runWhilePostgresIsHeld("new");
+        assertThat(note).content().endsWith(" node=n1 epoch=1\n");
+
+        // As if the WAL had been restored from the time before 40 further starts.
+        Files.writeString(note, Files.readString(note).replace("epoch=1", "epoch=41"));
+
+        assertThat(runWhilePostgresIsHeld("again")).contains("ingest node opened: node=n1 epoch=42 ");
+    }
+
+    /// @return the log of the node
+    private String runWhilePostgresIsHeld(String service) throws Exception {
+        Path lock = Files.createDirectories(directory.resolve("data/postgres")).resolve("lock");
+        Files.deleteIfExists(lock);
+        // The start of Postgres opens this file first, and waits there until the pipe has a reader.
+        assertThat(new ProcessBuilder("mkfifo", lock.toString()).start().waitFor()).isZero();
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("data"), "n1");
+        try (NodeInJvm node =
+                assertTimeoutPreemptively(LIMIT, () -> NodeInJvm.start(directory, "standalone", settings))) {
+            int status = Otlp.post(node, "logs", Otlp.logs(service, 0, 10)).statusCode();
+            try (RandomAccessFile _ = new RandomAccessFile(lock.toFile(), "rw")) {
+                assertThat(status).isEqualTo(200);
+                node.awaitDone("metastore", LIMIT);
+                assertThat(node.admin("/api/batches")).contains("\"rows\"");
+                assertThat(node.errors()).doesNotContain("postgres-unreachable", "embedded-postgres", "refuses");
+                return node.errors();
+            }
+        }
+    }
+}
