@@ -28,7 +28,9 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Shows what a node does. It sends real OTLP to the node's doors, some of it twice, and waits until storage has
@@ -44,8 +46,14 @@ public final class Demo {
     /// Gives HTTP as many requests in flight as gRPC, because its connections have one request each.
     private static final int OTHER_CONNECTIONS = GRPC_CONNECTIONS * LoadRun.LANES_AT_A_RATE;
 
-    /// The rate of all doors together. A small machine can sustain it beside everything else in the demo.
-    private static final int ROWS_PER_SECOND = 30_000;
+    /// The highest rate of all doors together.
+    private static final int MAX_ROWS_PER_SECOND = 30_000;
+
+    /// For each door. They run the code of the node and of the clients once, and show what the machine can take.
+    private static final int WARM_UP_REQUESTS = 150;
+
+    /// The share of the warm-up's rate that the demo sends. The rest is left to the JIT compiler and to storage.
+    private static final double SUSTAINED = 0.75;
 
     private static final double DUPLICATES = 0.05;
     private static final Duration LIVE = Duration.ofMillis(500);
@@ -117,18 +125,29 @@ public final class Demo {
         say("starting a node: gateway, WAL, storage and Postgres in one process …");
         node.start();
         say(String.format(Locale.ROOT, "%s   (%.1f s)", node.readyLine(), (clocks.monotonicNanos() - begun) / 1e9));
-        say(String.format(
-                Locale.ROOT,
-                "sending logs, traces and metrics for %d s over %s, %.0f %% of the requests over gRPC and HTTP twice",
-                traffic.toSeconds(),
-                broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",
-                DUPLICATES * 100));
-        List<LoadReport> reports = send();
         try (AdminClient admin = new AdminClient(
                 String.valueOf(node.doors().get("admin")), Optional.empty(), Optional.empty())) {
+            say("warming up …");
+            node.awaitEmbeddedPostgres();
+            // The first query waits until the SQL engine is loaded.
+            row(admin, "select count(*) as stored from logs");
+            List<LoadReport> warmUp =
+                    send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
+            double rowsPerSecond = sustainedRate(warmUp);
+            say(String.format(
+                    Locale.ROOT,
+                    "sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
+                            + " and HTTP twice",
+                    rowsPerSecond,
+                    traffic.toSeconds(),
+                    broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",
+                    DUPLICATES * 100));
+            List<LoadReport> measured =
+                    send(options -> options.rowsPerSecond(rowsPerSecond / warmUp.size()).duration(traffic), true);
+            List<LoadReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
             boolean complete = awaitStored(admin, reports);
             List<Books> books = books(admin, reports);
-            print(books, reports);
+            print(books, measured);
             for (String query : QUERIES) {
                 say("\n" + query.replace("\n", "\n  ") + ";");
                 admin.query(query, "table", System.out);
@@ -142,7 +161,17 @@ public final class Demo {
         out.flush();
     }
 
-    private List<LoadReport> send() throws InterruptedException {
+    /// Whole thousands of rows a second, for all doors together.
+    private static double sustainedRate(List<LoadReport> warmUp) {
+        double slowest = warmUp.stream().mapToDouble(LoadReport::rowsPerSecond).min().orElseThrow();
+        return Math.clamp(Math.floor(slowest * warmUp.size() * SUSTAINED / 1000) * 1000, 1000, MAX_ROWS_PER_SECOND);
+    }
+
+    /// Sends through all doors at once.
+    ///
+    /// @param amount sets how much each door gets
+    /// @param isShown whether the progress is printed
+    private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown) throws InterruptedException {
         SecureRandom random = new SecureRandom();
         Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
         targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));
@@ -150,18 +179,17 @@ public final class Demo {
         if (broker != null) {
             targets.put(Protocol.KAFKA, broker.address());
         }
-        double rowsPerSecond = (double) ROWS_PER_SECOND / targets.size();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<LoadRun> runs = targets.entrySet().stream()
                     .map(target -> new LoadRun(
-                            load(target.getKey(), target.getValue(), rowsPerSecond, random.nextLong()),
+                            amount.apply(load(target.getKey(), target.getValue(), random.nextLong())).build(),
                             clocks,
                             threads,
                             random))
                     .toList();
             try {
                 runs.forEach(LoadRun::start);
-                watch(runs);
+                watch(runs, isShown);
                 return runs.stream().map(LoadRun::report).toList();
             } finally {
                 runs.forEach(LoadRun::close);
@@ -169,7 +197,7 @@ public final class Demo {
         }
     }
 
-    private void watch(List<LoadRun> runs) throws InterruptedException {
+    private void watch(List<LoadRun> runs, boolean isShown) throws InterruptedException {
         long before = 0;
         for (LoadRun run : runs) {
             while (!run.finished()) {
@@ -177,25 +205,24 @@ public final class Demo {
                 LoadCounts now = runs.stream()
                         .map(each -> each.progress().counts())
                         .reduce(LoadCounts.NONE, LoadCounts::plus);
-                live(runs.getFirst().progress().elapsed(), now, now.rowsAcknowledged() - before);
+                if (isShown) {
+                    live(runs.getFirst().progress().elapsed(), now, now.rowsAcknowledged() - before);
+                }
                 before = now.rowsAcknowledged();
             }
         }
-        if (terminal) {
+        if (terminal && isShown) {
             say("");
         }
     }
 
-    private LoadOptions load(Protocol protocol, String address, double rowsPerSecond, long seed) {
+    private static LoadOptions.Builder load(Protocol protocol, String address, long seed) {
         return LoadOptions.to(address, protocol)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(protocol == Protocol.GRPC ? GRPC_CONNECTIONS : OTHER_CONNECTIONS)
-                .rowsPerSecond(rowsPerSecond)
-                .duration(traffic)
                 // Two equal Kafka records are two events, so none is sent twice.
                 .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES)
-                .seed(seed)
-                .build();
+                .seed(seed);
     }
 
     /// Prints the progress. On a terminal, each line replaces the last one.
