@@ -7,6 +7,8 @@ import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import io.openwit.process.NameCache;
 import io.openwit.process.ProcessLog;
+import io.openwit.process.Release;
+import java.util.List;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete.GenerateCompletion;
@@ -31,8 +33,9 @@ import picocli.CommandLine.Spec;
             "",
             "Exit codes: 0 done, 1 failed, 2 bad usage or configuration, 3 the WAL's disk failed.",
             "openwit COMMAND --help lists the options of a command."
-        },
-        subcommands = {
+        })
+public final class Main implements Runnable {
+    private static final List<Class<?>> COMMANDS = List.of(
             DemoCommand.class,
             RunCommand.class,
             LoadCommand.class,
@@ -47,9 +50,9 @@ import picocli.CommandLine.Spec;
             DrainCommand.Undrain.class,
             ConfigCommand.class,
             NormalizeCommand.class,
-            TokenCommand.class
-        })
-public final class Main implements Runnable {
+            TokenCommand.class,
+            PrepareCommand.class);
+
     @Spec
     private CommandSpec spec;
 
@@ -63,13 +66,22 @@ public final class Main implements Runnable {
         // Set before any code asks for a logger.
         System.setProperty("java.util.logging.manager", "io.openwit.process.ProcessLog$Manager");
         NameCache.shorten();
-        System.exit(commandLine().execute(arguments));
+        // To read the options of all commands takes a fifth of a second.
+        List<Class<?>> named = COMMANDS.stream()
+                .filter(type -> arguments.length > 0 && type.getAnnotation(Command.class).name().equals(arguments[0]))
+                .toList();
+        System.exit(commandLine(named.isEmpty() ? COMMANDS : named).execute(arguments));
     }
 
     /// The command line with all its commands. [CommandLine#execute] returns the exit code.
     public static CommandLine commandLine() {
+        return commandLine(COMMANDS);
+    }
+
+    private static CommandLine commandLine(List<Class<?>> commands) {
         Main main = new Main();
         CommandLine line = new CommandLine(main);
+        commands.forEach(line::addSubcommand);
         line.addSubcommand(new CommandLine(GenerateCompletion.class));
         requireNonNull(line.getSubcommands().get("generate-completion")).getCommandSpec().usageMessage().hidden(true);
         line.setCaseInsensitiveEnumValuesAllowed(true);
@@ -120,8 +132,7 @@ public final class Main implements Runnable {
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            String version = Main.class.getPackage().getImplementationVersion();
-            return new String[] {"openwit " + (version == null ? "unreleased" : version)};
+            return new String[] {"openwit " + Release.version()};
         }
     }
 }

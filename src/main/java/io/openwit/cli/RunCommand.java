@@ -8,6 +8,7 @@ import io.openwit.config.rules.MemoryPlan;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
+import io.openwit.process.HeapRestart;
 import io.openwit.process.JvmFlags;
 import io.openwit.wal.ForeignWalException;
 import java.io.IOException;
@@ -56,32 +57,32 @@ public final class RunCommand implements Callable<Integer> {
     @Option(names = "--role", paramLabel = "ROLE", description = "standalone, gateway, ingest, storage or control.")
     private @Nullable String role;
 
-    /// The script `openwit` asks for the heap before it starts the node.
+    /// The script `openwit` asks for the heap before it starts a JVM that has options of the user.
     @Option(names = "--print-heap", hidden = true)
     private boolean printHeap;
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         JvmFlags.check();
-        Optional<Path> source = Optional.ofNullable(file);
         if (printHeap) {
-            // A pipe can be read only once, and the node has to read it.
-            source = source.filter(Files::isRegularFile);
-        }
-        Config config = ConfigRules.read(source, sets, Optional.ofNullable(role), System::getenv);
-        if (printHeap) {
-            spec.commandLine().getOut().println(MemoryPlan.heapFlag(config));
+            spec.commandLine().getOut().println(plannedHeap());
             return ExitCode.DONE;
         }
+        if (HeapRestart.isProvisional()) {
+            restartIfThePlanNeedsAnotherHeap();
+        }
+        Config config = read(Optional.ofNullable(file));
         ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
         Duration stopLimit =
                 Duration.ofMillis(config.get(ConfigKeys.SHUTDOWN_MS)).multipliedBy(STOP_STAGES).plusMinutes(1);
         try (StopSignal signal = StopSignal.listen(stopLimit)) {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
+            IdlePreparation preparation = new IdlePreparation(config);
             try {
                 node.start();
                 spec.commandLine().getOut().println(node.readyLine());
                 spec.commandLine().getOut().flush();
+                preparation.start();
                 signal.await();
             } catch (ForeignWalException e) {
                 throw CommandException.usage("the node does not start: " + e.getMessage(), e);
@@ -98,9 +99,28 @@ public final class RunCommand implements Callable<Integer> {
             } finally {
                 signal.beginCleaning();
                 node.stop();
+                preparation.close();
             }
             LOG.info("node stopped");
         }
         return ExitCode.DONE;
+    }
+
+    /// @throws ConfigException the configuration has a mistake, or is incomplete without a file that is a pipe
+    private String plannedHeap() throws ConfigException {
+        // A pipe can be read only once, and the node has to read it.
+        return MemoryPlan.heapFlag(read(Optional.ofNullable(file).filter(Files::isRegularFile)));
+    }
+
+    private void restartIfThePlanNeedsAnotherHeap() throws CommandException {
+        try {
+            HeapRestart.ensure(plannedHeap());
+        } catch (ConfigException e) {
+            LOG.log(Level.FINE, "the heap stays as it is, and the start reports any mistake", e);
+        }
+    }
+
+    private Config read(Optional<Path> source) throws ConfigException {
+        return ConfigRules.read(source, sets, Optional.ofNullable(role), System::getenv);
     }
 }

@@ -87,7 +87,8 @@ final class GrpcSender implements Sender {
         Bytes bytes = new Bytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
         byte[] response;
         try {
-            CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, NANOSECONDS);
+            CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, NANOSECONDS)
+                    .withCompression(request.gzip() ? "gzip" : null);
             response = ClientCalls.blockingUnaryCall(callsFor(request), method, options, bytes);
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {

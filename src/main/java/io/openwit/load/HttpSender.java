@@ -6,11 +6,14 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.openwit.model.Clocks;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -21,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.zip.GZIPOutputStream;
 
 /// OTLP/HTTP with protobuf bodies over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
 ///
@@ -58,7 +62,10 @@ final class HttpSender implements Sender {
         URI address = URI.create(base + request.signal().label());
         HttpRequest.Builder builder = HttpRequest.newBuilder(address)
                 .header("Content-Type", PROTOBUF)
-                .POST(new BorrowedBody(request.body()));
+                .POST(new BorrowedBody(request.gzip() ? gzip(request.body()) : request.body()));
+        if (request.gzip()) {
+            builder.header("Content-Encoding", "gzip");
+        }
         headers.forEach(builder::header);
         request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
         CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
@@ -78,6 +85,16 @@ final class HttpSender implements Sender {
             }
             throw new IllegalStateException("cannot send to " + address, e.getCause());
         }
+    }
+
+    private static ByteBuffer gzip(ByteBuffer body) {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        } catch (IOException e) {
+            throw new UncheckedIOException("a stream in memory failed", e);
+        }
+        return ByteBuffer.wrap(packed.toByteArray());
     }
 
     private Answer answer(HttpResponse<byte[]> response) {

@@ -26,6 +26,7 @@ import java.util.Set;
 /// @param requestTimeout after which one attempt is abandoned, with an unknown result
 /// @param duplicates share of the requests, 0 to 1, that are sent a second time, byte for byte, after they were
 ///     acknowledged
+/// @param gzip whether requests over gRPC and HTTP are compressed
 /// @param token for `Authorization: Bearer`
 /// @param tls for a target with TLS; empty for the JVM's trust store
 /// @param tenants for `X-OpenWit-Tenant`, in turn; empty if the target chooses the tenant
@@ -43,6 +44,7 @@ public record LoadOptions(
         Duration grace,
         Duration requestTimeout,
         double duplicates,
+        boolean gzip,
         Optional<String> token,
         Optional<ClientTls> tls,
         List<TenantId> tenants,
@@ -172,6 +174,7 @@ public record LoadOptions(
         private Duration grace = Duration.ofSeconds(30);
         private Duration requestTimeout = Duration.ofSeconds(10);
         private double duplicates;
+        private boolean gzip;
         private Optional<String> token = Optional.empty();
         private Optional<ClientTls> tls = Optional.empty();
         private List<TenantId> tenants = List.of();
@@ -234,6 +237,11 @@ public record LoadOptions(
             return this;
         }
 
+        public Builder gzip(boolean value) {
+            gzip = value;
+            return this;
+        }
+
         public Builder token(String value) {
             token = Optional.of(value);
             return this;
@@ -268,7 +276,7 @@ public record LoadOptions(
         public LoadOptions build() {
             return new LoadOptions(
                     target, protocol, signals, rowsPerRequest, connections, rowsPerSecond, maxRequests, duration, grace,
-                    requestTimeout, duplicates, token, tls, tenants,
+                    requestTimeout, duplicates, gzip, token, tls, tenants,
                     runId.orElseGet(() -> "run-" + String.format(Locale.ROOT, "%016x", seed)), seed);
         }
     }

@@ -362,7 +362,7 @@ public final class LoadRun implements AutoCloseable {
             SignalTally tally = tally(signal);
             generator.write(signal, (long) request * options.rowsPerRequest(), options.rowsPerRequest());
             ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
-            Export export = new Export(signal, options.tenantOf(inSignal), body);
+            Export export = new Export(signal, options.tenantOf(inSignal), body, options.gzip());
             tally.begun(request);
             switch (sendUntilAnswered(export, tally)) {
                 case Answer.Acknowledged acknowledged -> {

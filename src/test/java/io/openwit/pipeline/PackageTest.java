@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,8 @@ class PackageTest {
 
         Ended demo = run(place, home.resolve("bin/openwit").toString(), "demo", "--kafka", "--seconds", "2");
         assertThat(demo.code()).as(demo.out() + demo.errors()).isZero();
-        assertThat(demo.out()).contains("kafka: ");
+        assertThat(demo.out()).contains("kafka: ").doesNotContain("[aot]");
+        assertThat(demo.errors()).doesNotContain("cannot be made");
     }
 
     private static List<String> nativeLibraries(Path lib) throws IOException {
@@ -79,6 +81,8 @@ class PackageTest {
         builder.environment().put("PATH", pathWithoutMaven());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().put("OPENWIT_JAVA_OPTS", "-Djava.io.tmpdir=" + directory);
+        // The demo makes the AOT cache first, which takes longer than the rest of this test.
+        builder.environment().put("OPENWIT_AOT", Effort.of(0, 1) == 0 ? "off" : directory.resolve("aot").toString());
         return Ended.of(builder.start(), errors);
     }
 

@@ -10,23 +10,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The memory limit of the container or service that this process runs in.
-final class ContainerMemory {
+public final class ContainerMemory {
     private static final Path MACHINE = Path.of("/proc/meminfo");
     private static final Pattern TOTAL = Pattern.compile("MemTotal: *([0-9]+) kB");
+    private static final Pattern AVAILABLE = Pattern.compile("MemAvailable: *([0-9]+) kB");
 
     private ContainerMemory() {}
 
     /// Empty if there is no limit. The JVM knows the control groups of Linux; it reports the smaller one of their limit
     /// and the machine's memory.
-    static OptionalLong limitBytes() {
+    public static OptionalLong limitBytes() {
         long available = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-        return available < machineBytes() ? OptionalLong.of(available) : OptionalLong.empty();
+        return available < machineBytes(TOTAL) ? OptionalLong.of(available) : OptionalLong.empty();
     }
 
-    private static long machineBytes() {
+    /// The memory of the machine that a further process can take, whatever the limit; 0 if that is unknown.
+    public static long availableBytes() {
+        return machineBytes(AVAILABLE);
+    }
+
+    private static long machineBytes(Pattern line) {
         try {
-            Matcher total = TOTAL.matcher(Files.readString(MACHINE));
-            return total.find() ? Long.parseLong(total.group(1)) << 10 : 0;
+            Matcher found = line.matcher(Files.readString(MACHINE));
+            return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
         } catch (IOException _) {
             return 0; // not Linux, so there are no control groups
         }

@@ -1,0 +1,71 @@
+package io.openwit.cli;
+
+import io.openwit.bench.TrainingRun;
+import io.openwit.config.ConfigException;
+import io.openwit.process.CommandException;
+import io.openwit.process.ExitCode;
+import io.openwit.process.JvmFlags;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `prepare`. The script `openwit` carries it out, and starts this class for the training run.
+@Command(
+        name = "prepare",
+        description = {
+            "Makes the AOT cache, with which a node starts sooner and reaches its speed sooner.",
+            "Does nothing if the cache is up to date. A clone, the demo and an idle node make it by themselves."
+        },
+        mixinStandardHelpOptions = true)
+final class PrepareCommand implements Callable<Integer> {
+    private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
+    private static final String QUERY = "select service_name, count(*) from logs group by 1 limit 1";
+
+    /// Gets the data of the training, and the file `trained` when the training is complete.
+    @Option(names = "--train-in", hidden = true)
+    private @Nullable Path directory;
+
+    /// The training stops when one of these processes has ended.
+    @Option(names = "--for", hidden = true)
+    private List<Long> owners = List.of();
+
+    @Override
+    public Integer call() throws CommandException, ConfigException, IOException, InterruptedException {
+        Path place = directory;
+        if (place == null) {
+            throw CommandException.usage("only the script makes the cache: call `./openwit prepare` without options");
+        }
+        JvmFlags.check();
+        try (StopSignal _ = StopSignal.listen(STOP_LIMIT)) {
+            owners.forEach(PrepareCommand::stopAfter);
+            Path file = Files.writeString(place.resolve("openwit.yaml"), "memory:\n  max_memory_gb: 4\n");
+            command("run", "--print-heap", "--config", file.toString());
+            TrainingRun.run(place, url -> command("query", "--url", url, QUERY));
+            Files.createFile(place.resolve("trained"));
+        }
+        return ExitCode.DONE;
+    }
+
+    private static void stopAfter(long owner) {
+        CompletableFuture<?> ended = ProcessHandle.of(owner)
+                .<CompletableFuture<?>>map(ProcessHandle::onExit)
+                .orElseGet(() -> CompletableFuture.completedFuture(owner));
+        // The shutdown hook of StopSignal lets the nodes stop in order.
+        var _ = ended.thenRunAsync(() -> System.exit(ExitCode.FAILED));
+    }
+
+    /// Runs another command, so that the cache gets its classes.
+    private static void command(String... arguments) {
+        int code = Main.commandLine().execute(arguments);
+        if (code != ExitCode.DONE) {
+            throw new IllegalStateException(List.of(arguments) + " ended with exit code " + code);
+        }
+    }
+}

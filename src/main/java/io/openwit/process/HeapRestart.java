@@ -1,0 +1,87 @@
+package io.openwit.process;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Gives a node the heap of its memory plan, which only a running JVM can calculate.
+///
+/// The script `openwit` starts a node with the heap of the default plan, and marks that heap as provisional. If the
+/// plan differs, the JVM replaces itself by `execv`. The process keeps its id, its environment and its standard
+/// streams, so a supervisor notices nothing.
+public final class HeapRestart {
+    private static final String PROPERTY = "openwit.heap";
+
+    /// Follows the `-Xmx` flag that it marks.
+    static final String MARK = "-D" + PROPERTY + "=provisional";
+
+    private HeapRestart() {}
+
+    public static boolean isProvisional() {
+        return System.getProperty(PROPERTY) != null;
+    }
+
+    /// Returns only if the JVM has this heap already. Call this before the process opens a port or takes a lock.
+    ///
+    /// @param heapFlag such as `-Xmx896m`
+    /// @throws CommandException the JVM cannot be started again
+    public static void ensure(String heapFlag) throws CommandException {
+        String advice = "the JVM cannot start again with the planned heap: set OPENWIT_JAVA_OPTS=" + heapFlag;
+        try {
+            // This charset keeps each byte of the arguments as it is.
+            String line = Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1);
+            List<String> ended = List.of(line.split("\0", -1));
+            Optional<List<String>> changed = withHeap(ended.subList(0, ended.size() - 1), heapFlag);
+            if (changed.isEmpty()) {
+                return;
+            }
+            execute(changed.get());
+        } catch (IOException e) {
+            throw CommandException.failed(advice, e);
+        }
+    }
+
+    /// The command with `heapFlag` in place of the provisional heap and its mark; empty if it needs no change.
+    static Optional<List<String>> withHeap(List<String> command, String heapFlag) {
+        int mark = command.indexOf(MARK);
+        if (mark < 1 || command.get(mark - 1).equals(heapFlag)) {
+            return Optional.empty();
+        }
+        List<String> changed = new ArrayList<>(command);
+        changed.remove(mark);
+        changed.set(mark - 1, heapFlag);
+        return Optional.of(changed);
+    }
+
+    /// Never returns normally.
+    @SuppressWarnings("restricted")
+    private static void execute(List<String> command) throws IOException {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle execv = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("execv"), FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+        int result;
+        try (Arena arena = Arena.ofConfined()) {
+            // The last pointer stays null, and so ends the list.
+            MemorySegment arguments = arena.allocate(ADDRESS, command.size() + 1L);
+            for (int i = 0; i < command.size(); i++) {
+                arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
+            }
+            result = (int) execv.invokeExact(arguments.getAtIndex(ADDRESS, 0), arguments);
+        } catch (Throwable e) {
+            throw new IOException("execv cannot be called", e);
+        }
+        throw new IOException("execv of " + command.getFirst() + " returned " + result);
+    }
+}

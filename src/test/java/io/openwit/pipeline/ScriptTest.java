@@ -1,0 +1,135 @@
+package io.openwit.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Which JVMs the script of a package starts, and with which AOT cache. Its `java` only notes its arguments.
+class ScriptTest {
+    private static final String USES_CACHE = "-XX:AOTCache=";
+    private static final String JAVA = """
+            #!/bin/sh
+            echo "$*" >>"$CALLS"
+            for word; do
+                case $word in
+                    -XX:AOTConfiguration=*) [ -n "${FAIL:-}" ] || : >"$(dirname "${word#*=}")/trained"; echo noise ;;
+                    -XX:AOTCache=*/training/*) : >"${word#*=}" ;;
+                    --print-heap) echo -Xmx896m ;;
+                esac
+            done
+            """;
+
+    @TempDir
+    Path directory;
+
+    private final Map<String, String> environment = new HashMap<>();
+    private Path home;
+
+    @BeforeEach
+    void install() throws IOException {
+        home = directory.resolve("a path with blanks");
+        write("jdk/release", "JAVA_VERSION=\"25\"\n");
+        for (String file : List.of("jdk/lib/modules", "jdk/lib/server/libjvm.so", "lib/openwit.jar", "lib/other.jar")) {
+            write(file, "");
+        }
+        assertThat(write("jdk/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
+        write("bin/openwit", Files.readString(Path.of("openwit")));
+    }
+
+    @Test
+    void aNodeStartsOneJvmAndNeverWaitsForTheCache() throws Exception {
+        assertThat(jvms("run")).singleElement().asString()
+                .contains("-Xmx448m -Dopenwit.heap=provisional", "-Dopenwit.prepare=" + home.resolve("bin/openwit"))
+                .doesNotContain(USES_CACHE);
+    }
+
+    @Test
+    void flagsOfTheUserGetThePlannedHeapAtTheFirstStart() throws Exception {
+        environment.put("OPENWIT_JAVA_OPTS", "-Xms800m");
+
+        assertThat(jvms("run").getLast()).containsSubsequence("-Xmx896m", "-Xms800m").doesNotContain("provisional");
+    }
+
+    @Test
+    void theCacheIsMadeOnceAndIsNotUsedWithOtherJarsOrAnotherJdk() throws Exception {
+        for (String changed : List.of("lib/openwit.jar", "lib/other.jar", "jdk/lib/modules")) {
+            assertThat(jvms("demo")).hasSize(3).last().asString().contains(USES_CACHE);
+            assertThat(jvms("run")).singleElement().asString().contains(USES_CACHE).doesNotContain("openwit.prepare");
+
+            write(changed, "updated");
+
+            assertThat(jvms("run")).singleElement().asString().doesNotContain(USES_CACHE);
+        }
+        try (var files = Files.walk(home.resolve("cache"))) {
+            assertThat(files.map(Path::toString)).noneMatch(name -> name.endsWith("/training"))
+                    .filteredOn(name -> name.endsWith(".aot")).hasSize(1);
+        }
+    }
+
+    @Test
+    void theUserCanSwitchTheCacheOffOrChooseAnother() throws Exception {
+        jvms("demo");
+
+        environment.put("OPENWIT_JAVA_OPTS", "-XX:AOTCacheOutput=own.aot");
+        assertThat(jvms("demo")).singleElement().asString().doesNotContain(USES_CACHE);
+        environment.clear();
+        environment.put("OPENWIT_AOT", "off");
+        assertThat(jvms("demo")).singleElement().asString().doesNotContain(USES_CACHE);
+    }
+
+    @Test
+    void aFailedTrainingStopsNoCommandAndIsRepeatedOnlyOnRequest() throws Exception {
+        environment.put("FAIL", "yes");
+        assertThat(jvms("demo")).hasSize(2).last().asString().endsWith(" demo").doesNotContain(USES_CACHE);
+        assertThat(jvms("demo")).hasSize(1);
+        assertThat(run("prepare").code()).isEqualTo(1);
+
+        environment.clear();
+
+        assertThat(Path.of(run("prepare").out().strip())).isRegularFile();
+    }
+
+    @Test
+    void aCommandRunsWithoutADirectoryForTheCache() throws Exception {
+        environment.put("OPENWIT_AOT", home.resolve("lib/other.jar/aot").toString());
+
+        assertThat(jvms("demo")).singleElement().asString().doesNotContain(USES_CACHE);
+        assertThat(run("prepare").errors()).contains("set OPENWIT_AOT");
+    }
+
+    /// The arguments of each JVM that the command starts.
+    private List<String> jvms(String command) throws Exception {
+        Path calls = write("calls", "");
+        Ended ended = run(command);
+        assertThat(ended.code()).as(ended.errors()).isZero();
+        assertThat(ended.out()).isEmpty();
+        return Files.readAllLines(calls);
+    }
+
+    private Ended run(String command) throws Exception {
+        Path errors = directory.resolve("errors");
+        ProcessBuilder builder = new ProcessBuilder("sh", home.resolve("bin/openwit").toString(), command)
+                .redirectError(errors.toFile());
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().putAll(Map.of(
+                "JAVA_HOME", home.resolve("jdk").toString(),
+                "XDG_CACHE_HOME", home.resolve("cache").toString(),
+                "CALLS", home.resolve("calls").toString()));
+        builder.environment().putAll(environment);
+        return Ended.of(builder.start(), errors);
+    }
+
+    private Path write(String name, String text) throws IOException {
+        Path file = home.resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, text);
+    }
+}
