@@ -389,7 +389,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         checkState(!partOpen, "a part is open");
         int rows = rows();
         checkState(rows > 0, "there are no rows to seal");
-        sealer.begin();
+        sealer.begin(tenant(), signal);
         for (int id = 0; id < dictionaries.size(); id++) {
             dictionaries.get(id).layOut(sealer);
             sealer.endDictionary(id, dictionaries.get(id).size());

@@ -7,11 +7,14 @@ import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.Ints;
 import io.openwit.columnar.bytes.Longs;
 import io.openwit.columnar.codec.Lz4Frame;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Writes the columns of a batch as encapsulated Arrow IPC messages: the dictionaries, then one record batch.
 ///
@@ -52,6 +55,10 @@ public final class Sealer {
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
     private final MessageMetadata metadata;
+    private final PoorBuffers poorBuffers = new PoorBuffers();
+
+    /// Number of buffers in the open batch, without those of [#noBuffer].
+    private int buffers;
 
     /// Creates a sealer with LZ4, the default in all components.
     public Sealer() {
@@ -69,7 +76,15 @@ public final class Sealer {
         metadata = new MessageMetadata(codec);
     }
 
+    /// Begins a batch that is compressed without regard to earlier ones.
     public void begin() {
+        begin(null, null);
+    }
+
+    /// Begins a batch that is probably like the last one, if it has the same tenant and signal.
+    void begin(@Nullable TenantId tenant, @Nullable Signal signal) {
+        poorBuffers.begin(tenant, signal);
+        buffers = 0;
         out.truncate(0);
         beginMessage();
     }
@@ -121,13 +136,14 @@ public final class Sealer {
             }
         }
         metadata.buffer(at, body.size() - at);
+        buffers++;
         pad(body);
     }
 
     private void compress(byte[] bytes, int from, int length) {
         body.putLong(length);
         int at = body.size();
-        if (length >= MIN_COMPRESSED_BYTES) {
+        if (length >= MIN_COMPRESSED_BYTES && !poorBuffers.skip(buffers, length)) {
             if (codec == Codec.ZSTD) {
                 int room = Math.toIntExact(Zstd.compressBound(length));
                 body.room(room);
@@ -139,6 +155,7 @@ public final class Sealer {
             } else {
                 lz4.compress(bytes, from, length, body);
             }
+            poorBuffers.compressed(buffers, length, body.size() - at);
         }
         int compressed = body.size() - at;
         if (compressed == 0 || compressed >= length) {

@@ -161,7 +161,9 @@ final class Judge implements AutoCloseable {
 
     private void touchRows(BatchHeader header, int from, int to) {
         for (int row = from; row < to; row++) {
-            touched += rows.touch(header.fingerprintHigh(row), header.fingerprintLow(row));
+            if (header.matchesAlone(row)) {
+                touched += rows.touch(header.fingerprintHigh(row), header.fingerprintLow(row));
+            }
         }
     }
 
