@@ -99,17 +99,10 @@
       <classifier>linux-x86_64</classifier>
     </dependency>
 
-    <!-- HTTP: OTLP and the admin port -->
+    <!-- HTTP: Netty for OTLP, Jetty for the admin port -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId></dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId><artifactId>jetty-server</artifactId><version>${jetty.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.jetty.http2</groupId><artifactId>jetty-http2-server</artifactId>
-      <version>${jetty.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.jetty</groupId><artifactId>jetty-alpn-java-server</artifactId>
-      <version>${jetty.version}</version>
     </dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><version>2.0.17</version></dependency>
 

@@ -137,7 +137,7 @@ final class GatewayComponent {
                 maxHttpBytes(wiring),
                 wiring.get(ConfigKeys.HTTP_ALLOWED_ORIGINS),
                 wiring.tls().door(ConfigKeys.HTTP_TLS));
-        return new OtlpHttpServer(config, gateway, wiring.telemetry(), wiring.virtualThreads());
+        return new OtlpHttpServer(config, gateway, wiring.telemetry(), wiring.clocks(), wiring.virtualThreads());
     }
 
     /// Opens the doors for clients.

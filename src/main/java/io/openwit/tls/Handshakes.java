@@ -16,7 +16,7 @@ final class Handshakes {
     private final Audit audit;
     private final CertifiedClients certified;
 
-    /// A connection of a gRPC server or of a Jetty server.
+    /// A connection of a Netty server or of a Jetty server.
     interface Link {
         SocketAddress client();
 

@@ -2,13 +2,21 @@ package io.openwit.tls;
 
 import io.grpc.ServerCredentials;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.openwit.telemetry.Audit;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -24,6 +32,22 @@ import org.jspecify.annotations.Nullable;
 /// The TLS of one door. Thread-safe.
 public final class ServerTls {
     static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    private static final ApplicationProtocolConfig HTTP = new ApplicationProtocolConfig(
+            Protocol.ALPN,
+            SelectorFailureBehavior.NO_ADVERTISE,
+            SelectedListenerFailureBehavior.ACCEPT,
+            ApplicationProtocolNames.HTTP_2,
+            ApplicationProtocolNames.HTTP_1_1);
+
+    /// Ciphers with SHA-1 or without forward secrecy, which Jetty refuses on the admin port, too.
+    private static final Pattern WEAK_CIPHERS = Pattern.compile("(TLS_RSA|SSL)_.*|.*_(MD5|SHA)|.*_(NULL|anon)_.*");
+
+    static {
+        // A second handshake of TLS 1.2 could replace a certificate that the door has checked. Netty has no setting for
+        // this, and the JDK reads the property at the first handshake of a server.
+        System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+    }
 
     /// Under this name a connection keeps what [#clientName] has found.
     private static final String NAME = "openwit.client-name";
@@ -63,15 +87,29 @@ public final class ServerTls {
     ///
     /// @param door the name of the door in the audit file, which gets the refused handshakes
     public ServerCredentials forGrpc(String door, Audit audit) {
+        return WatchedGrpcTls.of(
+                netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2), new Handshakes(door, audit, certified));
+    }
+
+    /// For a Netty server of HTTP/1.1 and HTTP/2.
+    ///
+    /// @param door the name of the door in the audit file, which gets the refused handshakes
+    /// @param computations runs the slow steps of handshakes
+    public NettyTls forNetty(String door, Audit audit, Executor computations) {
+        List<String> ciphers = Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
+                .filter(WEAK_CIPHERS.asMatchPredicate().negate())
+                .toList();
+        return new NettyTls(netty(ciphers, HTTP), new Handshakes(door, audit, certified), computations);
+    }
+
+    private SslContext netty(List<String> ciphers, ApplicationProtocolConfig applications) {
         ClientAuth asked = switch (clients) {
             case UNUSED -> ClientAuth.NONE;
             case ASKED -> ClientAuth.OPTIONAL;
             case DEMANDED -> ClientAuth.REQUIRE;
         };
-        SslContext netty = new JdkSslContext(
-                context, false, Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE, ClientTls.HTTP2, asked,
-                PROTOCOLS, false);
-        return WatchedGrpcTls.of(netty, new Handshakes(door, audit, certified));
+        return new JdkSslContext(
+                context, false, ciphers, SupportedCipherSuiteFilter.INSTANCE, applications, asked, PROTOCOLS, false);
     }
 
     /// For a Jetty server.

@@ -7,18 +7,13 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiator.ServerFactory;
 import io.grpc.netty.NettySslContextServerCredentials;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
-import io.netty.util.ReferenceCountUtil;
-import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 
 /// The TLS of a gRPC server, which passes its handshakes to [Handshakes].
@@ -87,38 +82,12 @@ final class WatchedGrpcTls implements ServerFactory {
                 } else if (!ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
                     // gRPC closes such a connection.
                     handshakes.refused(link.client(), "the client does not offer HTTP/2 (ALPN h2), which gRPC needs");
-                } else if (!handshakes.admits(link, tls.engine().getSession())) {
-                    ChannelPipeline pipeline = link.channel().pipeline();
-                    pipeline.addAfter(pipeline.context(tls).name(), null, new Discard());
-                    link.cut();
+                } else {
+                    link.admitOrCut(handshakes, tls);
                 }
             });
             context.fireChannelRead(bytes);
             context.pipeline().remove(this);
-        }
-    }
-
-    /// Drops the requests that have arrived together with the end of a refused handshake.
-    private static final class Discard extends ChannelInboundHandlerAdapter {
-        @Override
-        public void channelRead(ChannelHandlerContext context, Object bytes) {
-            ReferenceCountUtil.release(bytes);
-        }
-    }
-
-    private record NettyLink(Channel channel, SocketAddress client) implements Handshakes.Link {
-        /// Closes at the handler of TLS. A close that passes gRPC's handler waits for the open streams without a limit.
-        @Override
-        public void cut() {
-            ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
-            if (tls != null) { // a closed connection has no handlers
-                tls.close().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
-            }
-        }
-
-        @Override
-        public void whenClosed(Runnable task) {
-            channel.closeFuture().addListener(_ -> task.run());
         }
     }
 }

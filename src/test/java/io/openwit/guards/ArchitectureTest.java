@@ -46,7 +46,7 @@ class ArchitectureTest {
             Map.entry("java.sql", List.of("metastore", "storage")),
             Map.entry("org.duckdb", List.of("storage.sql")),
             Map.entry("org.apache.parquet", List.of("parquet")),
-            Map.entry("org.eclipse.jetty", List.of("tls", "source.http", "admin")),
+            Map.entry("org.eclipse.jetty", List.of("tls", "admin")),
             Map.entry("org.snakeyaml", List.of("config")),
             Map.entry("picocli", List.of("cli")));
 

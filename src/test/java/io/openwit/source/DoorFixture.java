@@ -43,8 +43,12 @@ import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.rules.ReaderLimits;
 import io.openwit.otlp.rules.RowRules;
+import io.openwit.source.http.HttpConfig;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
+import io.openwit.tls.ServerTls;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -248,6 +252,16 @@ public final class DoorFixture implements AutoCloseable {
     /// The value of `openwit_requests_refused_total`.
     public double refused(String source, String reason) {
         return telemetry.metrics().requestsRefused.labelValues(source, reason).get();
+    }
+
+    /// Opens an HTTP door with TLS, whose handshakes go to the audit of `watching`. The caller closes it.
+    public OtlpHttpServer httpDoor(ServerTls tls, Telemetry watching) throws IOException {
+        Duration never = Duration.ofMinutes(10);
+        OtlpHttpServer door = new OtlpHttpServer(
+                new HttpConfig("127.0.0.1", 0, 10, never, never, MAX_REQUEST_BYTES, List.of(), Optional.of(tls)),
+                gateway, watching, clocks, virtualThreads);
+        door.start();
+        return door;
     }
 
     @Override

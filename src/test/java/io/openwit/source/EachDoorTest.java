@@ -14,8 +14,8 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -110,6 +110,7 @@ public class EachDoorTest {
                     List.of()),
             behind.gateway,
             behind.telemetry,
+            behind.clocks,
             behind.virtualThreads);
 
     @TempDir

@@ -51,6 +51,7 @@ class LostAnswersTest {
                     DoorFixture.MAX_REQUEST_BYTES, List.of()),
             behind.gateway,
             behind.telemetry,
+            behind.clocks,
             behind.virtualThreads);
 
     /// Released when the node may answer.

@@ -72,6 +72,7 @@ class TlsDoorsTest {
                         List.of(), Optional.of(tls)),
                 behind.gateway,
                 behind.telemetry,
+                behind.clocks,
                 behind.virtualThreads);
         http.start();
     }

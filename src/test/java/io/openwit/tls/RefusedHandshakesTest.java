@@ -10,6 +10,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.pkitesting.CertificateBuilder.KeyUsage;
 import io.netty.pkitesting.X509Bundle;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.source.DoorFixture;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.storage.RunningStorage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.Authority.Signed;
@@ -40,7 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A gRPC server and a Jetty server that demand a certificate, and clients that fail at the handshake.
+/// A gRPC server, the HTTP door and the Jetty of the admin port, which demand a certificate, and clients that fail at
+/// the handshake.
 class RefusedHandshakesTest {
     private static final int LIMIT_MILLIS = 30_000;
 
@@ -49,6 +52,8 @@ class RefusedHandshakesTest {
 
     private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
     private final org.eclipse.jetty.server.Server jetty = new org.eclipse.jetty.server.Server();
+    private final DoorFixture behind = new DoorFixture();
+    private OtlpHttpServer httpDoor;
     private Authority authority;
     private Server grpc;
     private Map<String, Integer> ports;
@@ -62,21 +67,24 @@ class RefusedHandshakesTest {
         grpc = NettyServerBuilder.forAddress(any, tls.forGrpc("grpc", telemetry.audit())).build().start();
         HttpConnectionFactory http = new HttpConnectionFactory();
         ServerConnector connector =
-                new ServerConnector(jetty, tls.forJetty(http.getProtocol(), "http", telemetry.audit()), http);
+                new ServerConnector(jetty, tls.forJetty(http.getProtocol(), "admin", telemetry.audit()), http);
         connector.setHost("127.0.0.1");
         jetty.addConnector(connector);
         jetty.start();
-        ports = Map.of("grpc", grpc.getPort(), "http", connector.getLocalPort());
+        httpDoor = behind.httpDoor(tls, telemetry);
+        ports = Map.of("grpc", grpc.getPort(), "http", httpDoor.port(), "admin", connector.getLocalPort());
     }
 
     @AfterEach
     void close() throws Exception {
         grpc.shutdownNow().awaitTermination();
         jetty.stop();
+        httpDoor.close();
+        behind.close();
     }
 
     @ParameterizedTest
-    @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2"})
+    @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2", "admin, TLSv1.3", "admin, TLSv1.2"})
     void theAuditFileSaysWhatIsWrongWithACertificate(String door, String protocol) throws Exception {
         Authority unknown = new Authority(directory, "unknown");
         Signed stranger = unknown.sign("stranger");
@@ -97,7 +105,7 @@ class RefusedHandshakesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2"})
+    @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2", "admin, TLSv1.3", "admin, TLSv1.2"})
     void eachOtherFaultOfACertificateIsAuditedToo(String door, String protocol) throws Exception {
         X509Bundle forServers = authority.sign(Authority.leaf("a").addExtendedKeyUsageServerAuth());
         X509Bundle notForSigning = authority.sign(Authority.leaf("b").setKeyUsage(true, KeyUsage.keyAgreement));
@@ -159,7 +167,7 @@ class RefusedHandshakesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"grpc", "http"})
+    @ValueSource(strings = {"grpc", "http", "admin"})
     void aClientWithoutTlsIsAuditedWithoutWhatItHasSent(String door) throws Exception {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(door))) {
             socket.getOutputStream().write("POST /v1/logs HTTP/1.1\r\n\r\nsecret".getBytes(US_ASCII));
@@ -170,7 +178,7 @@ class RefusedHandshakesTest {
 
     /// Load balancers probe a port by connecting to it.
     @ParameterizedTest
-    @ValueSource(strings = {"grpc", "http"})
+    @ValueSource(strings = {"grpc", "http", "admin"})
     void aClientThatJustGoesIsNoEvent(String door) throws Exception {
         byte[] beginOfAHandshake = {22, 3, 1, 0, 100, 1};
         for (byte[] sent : List.of(new byte[0], beginOfAHandshake)) {
@@ -186,7 +194,7 @@ class RefusedHandshakesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"grpc", "http"})
+    @ValueSource(strings = {"grpc", "http", "admin"})
     void aFloodOfHandshakesIsCountedAndLeavesRoomForOtherEvents(String door) throws Exception {
         int clients = 300;
         for (int i = 0; i < clients; i++) {

@@ -17,6 +17,8 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.pkitesting.X509Bundle;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.reload.ReloadedFiles;
+import io.openwit.source.DoorFixture;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.Authority.Signed;
 import io.openwit.tls.ServerTls.ClientCertificates;
@@ -30,11 +32,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
-import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
@@ -45,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A gRPC server and a Jetty server, and clients whose certificates become invalid after their first handshake.
+/// A gRPC server, the HTTP door and the Jetty of the admin port, and clients whose certificates become invalid after their first handshake.
 class WithdrawnCertificatesTest {
     private static final Duration LIFE = Duration.ofHours(1);
 
@@ -57,11 +58,13 @@ class WithdrawnCertificatesTest {
     private final Certificates certificates = new Certificates(clocks, telemetry);
     private final HealthStatusManager health = new HealthStatusManager();
     private final org.eclipse.jetty.server.Server jetty = new org.eclipse.jetty.server.Server();
+    private final DoorFixture behind = new DoorFixture();
     private Authority kept;
     private Authority removed;
     private Path authorities;
     private Server grpc;
-    private ServerConnector http;
+    private ServerConnector admin;
+    private OtlpHttpServer http;
 
     record Way(String door, String protocol, String application) {}
 
@@ -69,7 +72,8 @@ class WithdrawnCertificatesTest {
         return Stream.of("TLSv1.3", "TLSv1.2").flatMap(protocol -> Stream.of(
                 new Way("grpc", protocol, "h2"),
                 new Way("http", protocol, "h2"),
-                new Way("http", protocol, "http/1.1")));
+                new Way("http", protocol, "http/1.1"),
+                new Way("admin", protocol, "http/1.1")));
     }
 
     @BeforeEach
@@ -88,13 +92,12 @@ class WithdrawnCertificatesTest {
                 .addService(health.getHealthService())
                 .build()
                 .start();
-        ALPNServerConnectionFactory agreed = new ALPNServerConnectionFactory();
-        http = new ServerConnector(
-                jetty, tls.forJetty(agreed.getProtocol(), "http", telemetry.audit()), agreed,
-                new HTTP2ServerConnectionFactory(), new HttpConnectionFactory());
-        http.setHost("127.0.0.1");
-        http.setIdleTimeout(Duration.ofMinutes(10).toMillis());
-        jetty.addConnector(http);
+        http = behind.httpDoor(tls, telemetry);
+        HttpConnectionFactory http1 = new HttpConnectionFactory();
+        admin = new ServerConnector(jetty, tls.forJetty(http1.getProtocol(), "admin", telemetry.audit()), http1);
+        admin.setHost("127.0.0.1");
+        admin.setIdleTimeout(Duration.ofMinutes(10).toMillis());
+        jetty.addConnector(admin);
         jetty.start();
     }
 
@@ -102,6 +105,8 @@ class WithdrawnCertificatesTest {
     void close() throws Exception {
         grpc.shutdownNow().awaitTermination();
         jetty.stop();
+        http.close();
+        behind.close();
     }
 
     @ParameterizedTest
@@ -253,7 +258,7 @@ class WithdrawnCertificatesTest {
     }
 
     private DoorClient connect(ClientTls client, Way way) throws IOException {
-        int port = way.door.equals("grpc") ? grpc.getPort() : http.getLocalPort();
+        int port = Map.of("grpc", grpc.getPort(), "http", http.port(), "admin", admin.getLocalPort()).get(way.door);
         return new DoorClient(client, port, way.protocol, way.application);
     }
 

@@ -9,7 +9,6 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.net.URLDecoder;
-import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -21,6 +20,7 @@ public final class Authenticator {
     /// Name of callers without a token.
     private static final String CERTIFICATE = "client certificate";
 
+    private static final Set<Signal> ALL_SIGNALS = Set.of(Signal.values());
     private static final String BEARER = "Bearer ";
     private static final String ENCODED_BEARER = "Bearer%20";
 
@@ -48,7 +48,7 @@ public final class Authenticator {
         }
         Tokens known = tokens;
         if (known == null) {
-            return new Known(new Caller(tenant, "anonymous", EnumSet.allOf(Signal.class)));
+            return new Known(new Caller(tenant, "anonymous", ALL_SIGNALS));
         }
         String presented = presented(header);
         if (presented == null && peer.certificateName().isPresent()) {

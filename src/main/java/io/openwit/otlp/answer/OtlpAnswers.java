@@ -39,15 +39,14 @@ public final class OtlpAnswers {
     ///
     /// All signals have the same encoding, because their responses differ only in the name of a field.
     public static byte[] responseProtobuf(Accepted accepted) {
-        UnknownFieldSet.Builder response = UnknownFieldSet.newBuilder();
-        if (isPartial(accepted)) {
-            UnknownFieldSet partial = UnknownFieldSet.newBuilder()
-                    .addField(1, Field.newBuilder().addVarint(accepted.rejected()).build())
-                    .mergeLengthDelimitedField(2, ByteString.copyFromUtf8(notice(accepted)))
-                    .build();
-            response.mergeLengthDelimitedField(1, partial.toByteString());
+        if (!isPartial(accepted)) {
+            return new byte[0];
         }
-        return response.build().toByteArray();
+        UnknownFieldSet partial = UnknownFieldSet.newBuilder()
+                .addField(1, Field.newBuilder().addVarint(accepted.rejected()).build())
+                .mergeLengthDelimitedField(2, ByteString.copyFromUtf8(notice(accepted)))
+                .build();
+        return UnknownFieldSet.newBuilder().mergeLengthDelimitedField(1, partial.toByteString()).build().toByteArray();
     }
 
     /// Encodes the same response as JSON.

@@ -1,25 +1,21 @@
 package io.openwit.source.http;
 
+import io.netty.buffer.ByteBuf;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.Compression;
-import io.openwit.source.CorruptBodyException;
 import io.openwit.source.SnappyBlock;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.ByteBufferInputStream;
-import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
 
-/// Copies the bodies of requests into a [RequestBody], and decompresses them. Thread-safe.
+/// Copies the bodies of requests into a [RequestBody] as they arrive, and decompresses them when they are complete.
+/// Thread-safe.
 ///
 /// Source of the names of compressions: `config/confighttp/compression.go` of the OpenTelemetry Collector.
 final class BodyReader {
@@ -31,156 +27,120 @@ final class BodyReader {
             Stream.of(SnappyBlock.LABEL))
             .collect(Collectors.joining(", "));
 
+    /// An event loop decompresses a body only up to these sizes, which takes a few milliseconds at most.
+    static final int MAX_QUICK_PACKED_BYTES = 256 << 10;
+
+    static final int MAX_QUICK_PLAIN_BYTES = 4 << 20;
+
+    /// A compressed body up to this size gives its permits to its content if the gateway has too few for both.
+    private static final int MAX_UNCOVERED_BYTES = 16 << 20;
+
+    private static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
+
     private final int maxBytes;
 
-    /// Limits the memory for large blocks. It is held only while a body that has arrived is decompressed.
-    private final Semaphore blocks = new Semaphore(Runtime.getRuntime().availableProcessors());
+    /// Limits the memory that has no permits: large blocks, and bodies up to [#MAX_UNCOVERED_BYTES].
+    private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors());
 
-    /// @param maxBytes of a body after decompression
+    /// What `Content-Encoding` says about a body.
+    ///
+    /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
+    record Packing(Compression compression, boolean mayBeBlock) {}
+
+    /// @param maxBytes of a body, both as it arrives and after decompression
     BodyReader(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /// Whether OpenWit supports the request's `Content-Encoding`.
-    static boolean knowsEncoding(Request request) {
-        List<String> encodings = encodings(request);
-        return encodings.isEmpty()
-                || encodings.size() == 1
-                        && (isSnappy(encodings.getFirst())
-                                || Compression.ofLabel(encodings.getFirst()).isPresent());
+    int maxBytes() {
+        return maxBytes;
     }
 
-    private static List<String> encodings(Request request) {
-        return request.getHeaders().getCSV(HttpHeader.CONTENT_ENCODING, false);
+    /// The packing for the values of `Content-Encoding`; null if OpenWit does not support them.
+    static @Nullable Packing packing(List<String> encodings) {
+        if (encodings.size() != 1) {
+            return encodings.isEmpty() ? PLAIN : null;
+        }
+        if (SnappyBlock.LABEL.equalsIgnoreCase(encodings.getFirst())) {
+            return new Packing(Compression.SNAPPY_FRAMED, true);
+        }
+        return Compression.ofLabel(encodings.getFirst()).map(known -> new Packing(known, false)).orElse(null);
     }
 
-    private static boolean isSnappy(String encoding) {
-        return SnappyBlock.LABEL.equalsIgnoreCase(encoding);
-    }
-
-    /// Whether [#read(Request, ByteBuffer, RequestBody)] never waits for this request, whose encoding is known.
-    static boolean neverWaits(Request request) {
-        return !hasBlocks(encoding(request));
-    }
-
-    /// Reads a body that has arrived completely, of a request whose encoding is known. Only snappy and lz4 may wait,
-    /// for other bodies that are being decompressed.
+    /// Appends bytes that have arrived.
     ///
-    /// @param whole the body from its position to its limit; borrowed until this returns
-    /// @throws LargeBodyException the body is too large, before or after decompression
-    /// @throws CorruptBodyException the body does not match its encoding
-    void read(Request request, ByteBuffer whole, RequestBody body) throws IOException, BodyRefusedException {
-        if (whole.remaining() > maxBytes) {
+    /// @throws LargeBodyException the body is too large
+    void append(ByteBuf bytes, RequestBody body) throws IOException, BodyRefusedException {
+        int count = bytes.readableBytes();
+        if ((long) body.length() + count > maxBytes) {
             throw new LargeBodyException();
         }
-        String encoding = encoding(request);
-        Compression compression = compression(encoding);
-        if (compression == Compression.IDENTITY) {
-            body.write(whole);
-        } else if (hasBlocks(encoding) || whole.remaining() <= wholeBytes(compression, body)) {
-            body.write(whole);
-            decompressInPlace(encoding, body);
-        } else {
-            fill(body, compression.decompress(new ByteBufferInputStream(whole)));
-        }
+        body.fill(count, (array, at) -> bytes.getBytes(bytes.readerIndex(), array, at, count));
     }
 
-    /// Reads the body of a request whose encoding is known, and waits for it to arrive.
+    /// Replaces the compressed bytes in `body` by their content, if that is quick. Never blocks.
     ///
-    /// @throws LargeBodyException the body is too large after decompression
+    /// @return false if the body still has the compressed bytes, and needs [#decompress]
+    /// @throws LargeBodyException the content is too large
     /// @throws CorruptBodyException the body does not match its encoding
-    /// @throws IOException as [BodyInput#next]
-    void read(Request request, BodyInput in, RequestBody body) throws IOException, BodyRefusedException {
-        String encoding = encoding(request);
-        Compression compression = compression(encoding);
-        long length = request.getLength();
-        long wholeBytes = hasBlocks(encoding) ? maxBytes : wholeBytes(compression, body);
-        if (compression == Compression.IDENTITY) {
-            copy(length, in, body, maxBytes);
-        } else if (wholeBytes == 0 || length > wholeBytes) {
-            fill(body, compression.decompress(in));
-        } else if (copy(length, in, body, wholeBytes)) {
-            decompressInPlace(encoding, body);
-        } else {
-            // The body has no announced length, and turns out to be large.
-            body.replace((head, count) -> fill(
-                    body,
-                    compression.decompress(new SequenceInputStream(new ByteArrayInputStream(head, 0, count), in))));
+    boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
+        if (packing.compression == Compression.IDENTITY) {
+            return true;
         }
-    }
-
-    private static String encoding(Request request) {
-        List<String> encodings = encodings(request);
-        return encodings.isEmpty() ? "identity" : encodings.getFirst();
-    }
-
-    private static Compression compression(String encoding) {
-        return isSnappy(encoding) ? Compression.SNAPPY_FRAMED : Compression.ofLabel(encoding).orElseThrow();
-    }
-
-    /// Whether the encoding has large blocks, each of which is decompressed as a whole.
-    private static boolean hasBlocks(String encoding) {
-        return isSnappy(encoding) || compression(encoding) == Compression.LZ4;
-    }
-
-    /// Up to this size a compressed body is collected before it is decompressed.
-    private static long wholeBytes(Compression compression, RequestBody body) {
-        return compression.isFasterWhole() ? Math.min(Compression.MAX_WHOLE_BYTES, body.maxReplaceableBytes()) : 0;
-    }
-
-    /// Copies a body as it arrives.
-    ///
-    /// @param length of the body; -1 if it is unknown
-    /// @return false if the body exceeds `limit`; `in` still has the bytes that were not copied
-    private static boolean copy(long length, BodyInput in, RequestBody body, long limit)
-            throws IOException, BodyRefusedException {
-        if (length > 0) {
-            body.expect(length);
+        if (packing.compression == Compression.LZ4
+                || body.length() > Math.min(MAX_QUICK_PACKED_BYTES, body.maxReplaceableBytes())) {
+            return false;
         }
-        for (ByteBuffer next; (next = in.next()) != null;) {
-            if ((long) body.length() + next.remaining() > limit) {
-                return false;
+        boolean[] isDone = {true};
+        body.replace((packed, length) -> {
+            if (!fill(body, packing, packed, length, Math.min(maxBytes, MAX_QUICK_PLAIN_BYTES))) {
+                isDone[0] = false;
+                empty(body);
+                body.write(packed, 0, length);
             }
-            body.write(next);
-        }
-        return true;
+        });
+        return isDone[0];
     }
 
-    /// Replaces the compressed bytes in `body` by their content.
-    private void decompressInPlace(String encoding, RequestBody body) throws IOException, BodyRefusedException {
-        if (!hasBlocks(encoding)) {
-            body.replace((packed, length) -> fill(body, compression(encoding).decompress(packed, length)));
-            return;
-        }
-        blocks.acquireUninterruptibly();
-        try {
-            body.replace((packed, length) -> {
-                SnappyBlock block = new SnappyBlock(packed, length);
-                if (isSnappy(encoding) && !block.isFramed()) {
-                    fill(body, block);
-                } else {
-                    fill(body, compression(encoding).decompress(packed, length));
-                }
-            });
-        } finally {
-            blocks.release();
-        }
-    }
-
-    /// Reads `plain` into the body, and closes it.
-    private void fill(RequestBody body, InputStream plain) throws IOException, BodyRefusedException {
-        try (plain) {
-            if (!body.readAll(plain, maxBytes)) {
+    /// As [#decompressQuickly], for any body. Blocks while as many bodies as there are cores are being decompressed.
+    void decompress(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
+        RequestBody.Rewriter content = (packed, length) -> {
+            if (!fill(body, packing, packed, length, maxBytes)) {
                 throw new LargeBodyException();
             }
+        };
+        turns.acquireUninterruptibly();
+        try {
+            if (body.length() <= body.maxReplaceableBytes() || body.length() > MAX_UNCOVERED_BYTES) {
+                body.replace(content);
+            } else {
+                byte[] packed = Arrays.copyOf(body.array(), body.length());
+                empty(body);
+                content.rewrite(packed, packed.length);
+            }
+        } finally {
+            turns.release();
         }
     }
 
-    private void fill(RequestBody body, SnappyBlock block) throws IOException, BodyRefusedException {
-        long plainBytes = block.plainBytes();
-        if (plainBytes > maxBytes) {
-            throw new LargeBodyException();
+    private static void empty(RequestBody body) throws IOException, BodyRefusedException {
+        body.replace((_, _) -> {});
+    }
+
+    /// @return false if the content exceeds `limit` bytes
+    private boolean fill(RequestBody body, Packing packing, byte[] packed, int length, int limit)
+            throws IOException, BodyRefusedException {
+        SnappyBlock block = new SnappyBlock(packed, length);
+        if (packing.mayBeBlock && !block.isFramed()) {
+            long plainBytes = block.plainBytes();
+            if (plainBytes <= limit) {
+                body.fill((int) plainBytes, block::decompress);
+            }
+            return plainBytes <= limit;
         }
-        body.fill((int) plainBytes, block::decompress);
+        try (InputStream plain = packing.compression.decompress(packed, length)) {
+            // The sender's claim may put the work off, but only the content decides whether a body is too large.
+            return (limit == maxBytes || plain.available() <= limit) && body.readAll(plain, limit);
+        }
     }
 }

@@ -1,93 +1,165 @@
 package io.openwit.source.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslHandler;
+import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.limits.CountedConnection;
+import io.openwit.tls.ServerTls;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.SocketChannel;
-import org.eclipse.jetty.io.ManagedSelector;
-import org.eclipse.jetty.io.SocketChannelEndPoint;
-import org.eclipse.jetty.util.BufferUtil;
-import org.eclipse.jetty.util.thread.Scheduler;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// A TCP connection that can tell whether its client has closed it while an HTTP/1.1 request is being served.
+/// The first handler of a connection: knows its client and when it was last active, and chooses the version of HTTP.
+/// Only the event loop of the connection uses it.
 ///
-/// Design note: Jetty does not read from the connection in that time, and the first write to a closed connection
-/// succeeds. Without this class a lost answer would look like a delivered one.
-final class ClientConnection extends SocketChannelEndPoint {
-    /// With TLS a client says that it closes the connection, in at most this many bytes, and then closes it.
-    private static final int MAX_CLOSING_BYTES = 64;
+/// A client that speaks HTTP/2 begins with `PRI`, with or without TLS. Requests to upgrade from HTTP/1.1 are ignored:
+/// RFC 9113 has removed them, and such a client goes on with HTTP/1.1.
+final class ClientConnection extends ChannelInboundHandlerAdapter {
+    private static final Logger LOG = Logger.getLogger(ClientConnection.class.getName());
+    private static final ByteBuf HTTP2_START = Unpooled.wrappedBuffer("PRI * HTTP/2".getBytes(US_ASCII));
 
-    /// The first bytes after the request, if [#isClosedByClient] has read them. Empty most of the time.
-    ///
-    /// Without TLS it has room for a single byte. Jetty reads the next request only when the rest of it is in the
-    /// socket.
-    private final ByteBuffer early;
+    private final SocketChannel channel;
+    private final ConnectionLoop loop;
+    private final String address;
+    private final CountedConnection counted = new CountedConnection();
+    private final long openedNanos;
+    private long activeNanos;
+    private Optional<String> certificateName = Optional.empty();
 
-    /// Called when the client closes the connection; null if the connection is not watched.
-    private @Nullable Runnable onClosed;
+    /// Null until the first bytes of a request have arrived.
+    private @Nullable Protocol protocol;
 
-    ClientConnection(
-            SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler,
-            boolean isEncrypted) {
-        super(channel, selector, key, scheduler);
-        early = BufferUtil.allocate(isEncrypted ? MAX_CLOSING_BYTES : 1);
+    /// One version of HTTP on a connection.
+    interface Protocol {
+        /// Ends what takes too long.
+        ///
+        /// @param isQuiet whether the connection has been idle for too long
+        void check(long nowNanos, boolean isQuiet);
     }
 
-    /// Calls `closed` once, as soon as the client closes the connection, until [#unwatch].
-    ///
-    /// Call it only between the end of a request's body and the end of its answer.
-    void watch(Runnable closed) {
-        synchronized (this) {
-            onClosed = closed;
+    ClientConnection(SocketChannel channel, ConnectionLoop loop) {
+        this.channel = channel;
+        this.loop = loop;
+        address = String.valueOf(channel.remoteAddress());
+        openedNanos = touch();
+    }
+
+    /// The handler that follows this one, or that of TLS.
+    ChannelHandler newChoice() {
+        return new Choice();
+    }
+
+    SocketChannel channel() {
+        return channel;
+    }
+
+    ConnectionLoop loop() {
+        return loop;
+    }
+
+    /// Any thread may call this.
+    Executor executor() {
+        return channel.eventLoop();
+    }
+
+    CountedConnection counted() {
+        return counted;
+    }
+
+    Peer peer(RequestHead head) {
+        return new Peer(HttpExportHandler.SOURCE, address, certificateName, head::header);
+    }
+
+    /// When bytes last arrived, or an answer was last sent.
+    long activeNanos() {
+        return activeNanos;
+    }
+
+    /// Notes that the connection is active, and returns the time.
+    long touch() {
+        activeNanos = loop.nowNanos();
+        return activeNanos;
+    }
+
+    /// @param maxQuietNanos how long the connection may be idle at present
+    void check(long nowNanos, long maxQuietNanos) {
+        boolean isQuiet = nowNanos - activeNanos >= maxQuietNanos;
+        if (protocol != null) {
+            protocol.check(nowNanos, isQuiet);
+        } else if (isQuiet || nowNanos - openedNanos >= loop.idleNanos()) {
+            close();
         }
-        needsFillInterest();
     }
 
-    synchronized void unwatch() {
-        onClosed = null;
+    @SuppressWarnings("FutureReturnValueIgnored") // the socket is released in any case
+    void close() {
+        channel.close();
+    }
+
+    /// Closes the connection after an exception. Broken connections and failed handshakes are not worth a log line.
+    void fail(Throwable failure) {
+        Throwable cause = failure instanceof DecoderException && failure.getCause() != null
+                ? failure.getCause()
+                : failure;
+        LOG.log(cause instanceof IOException ? Level.FINE : Level.SEVERE, "connection failed: source=http", cause);
+        close();
     }
 
     @Override
-    public @Nullable Runnable onSelected() {
-        Runnable task = super.onSelected();
-        synchronized (this) {
-            Runnable closed = onClosed;
-            if (closed == null) {
-                return task;
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+        touch();
+        context.fireChannelRead(bytes);
+    }
+
+    /// Waits for the first bytes, and replaces itself by the handler of their protocol.
+    private final class Choice extends ByteToMessageDecoder {
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+            int known = Math.min(in.readableBytes(), HTTP2_START.readableBytes());
+            boolean mayBeHttp2 = ByteBufUtil.equals(in, in.readerIndex(), HTTP2_START, 0, known);
+            if (mayBeHttp2 && known < HTTP2_START.readableBytes()) {
+                return;
             }
-            if (!isClosedByClient()) {
-                if (hasRoom()) {
-                    needsFillInterest();
-                }
-                return task;
+            SslHandler tls = context.pipeline().get(SslHandler.class);
+            certificateName = ServerTls.clientName(tls == null ? null : tls.engine().getSession());
+            if (mayBeHttp2) {
+                Http2Streams streams = new Http2Streams(ClientConnection.this);
+                protocol = streams;
+                channel.config().setAllowHalfClosure(false);
+                context.pipeline().addLast(streams.handler());
+            } else {
+                Http1Connection http1 = new Http1Connection(ClientConnection.this, tls);
+                protocol = http1;
+                context.pipeline().addLast(http1);
             }
-            onClosed = null;
-            closed.run();
+            context.pipeline().remove(this);
         }
-        return task;
-    }
 
-    /// Call it only between the end of a request's body and the end of its answer.
-    synchronized boolean isClosedByClient() {
-        try {
-            int read = 1;
-            while (read > 0 && hasRoom()) {
-                read = super.fill(early);
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            if (event instanceof ChannelInputShutdownEvent) {
+                close();
             }
-            return read < 0;
-        } catch (IOException e) {
-            return true; // a connection that cannot be read cannot deliver the answer either
         }
-    }
 
-    /// A client that sends more than this does not close the connection, but sends its next request.
-    private boolean hasRoom() {
-        return early.remaining() < early.capacity();
-    }
-
-    @Override
-    public synchronized int fill(ByteBuffer buffer) throws IOException {
-        return early.hasRemaining() ? BufferUtil.append(buffer, early) : super.fill(buffer);
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+            fail(failure);
+        }
     }
 }

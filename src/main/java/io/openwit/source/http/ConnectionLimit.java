@@ -1,37 +1,55 @@
 package io.openwit.source.http;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Alarms;
-import java.time.Duration;
-import org.eclipse.jetty.server.Connector;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 
 /// Limits the number of open connections. Further clients wait in the kernel's queue and get no answer, so an alarm
-/// stands as long as the limit is reached. In that time idle connections are closed early, to make room.
-final class ConnectionLimit extends NetworkConnectionLimit {
-    /// How long a connection may be idle while the limit is reached.
-    private static final Duration MAX_IDLE = Duration.ofSeconds(2);
-
+/// stands as long as the limit is reached. In that time [ConnectionLoop] closes idle connections early, to make room.
+///
+/// It is a handler of the listening socket, whose event loop counts the connections. Netty accepts up to 16 of them
+/// in one step, so a few more than the limit may be open.
+final class ConnectionLimit extends ChannelInboundHandlerAdapter {
+    private final int max;
     private final Alarms alarms;
+    private int open;
+    private volatile boolean isReached;
 
-    ConnectionLimit(int max, Connector connector, Alarms alarms) {
-        super(max, connector);
-        setEndPointIdleTimeout(MAX_IDLE.toMillis());
+    ConnectionLimit(int max, Alarms alarms) {
+        this.max = max;
         this.alarms = alarms;
     }
 
-    @Override
-    protected void limit() {
-        super.limit();
-        alarms.raise(Alarm.HTTP_CONNECTIONS_FULL,
-                "the OTLP/HTTP door has reached its limit of " + getMaxNetworkConnectionCount()
-                        + " connections: further clients wait without an answer; let a Collector gather what they send,"
-                        + " or start another gateway");
+    /// Any thread may call this.
+    boolean isReached() {
+        return isReached;
     }
 
     @Override
-    protected void unlimit() {
-        super.unlimit();
-        alarms.clear(Alarm.HTTP_CONNECTIONS_FULL);
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+        if (++open >= max) {
+            isReached = true;
+            context.channel().config().setAutoRead(false);
+            alarms.raise(Alarm.HTTP_CONNECTIONS_FULL,
+                    "the OTLP/HTTP door has reached its limit of " + max
+                            + " connections: further clients wait without an answer; let a Collector gather what they"
+                            + " send, or start another gateway");
+        }
+        context.fireChannelRead(accepted);
+        ((Channel) accepted).closeFuture().addListener(_ -> {
+            if (!context.executor().isShuttingDown()) {
+                context.executor().execute(() -> closed(context));
+            }
+        });
+    }
+
+    private void closed(ChannelHandlerContext context) {
+        if (--open < max && isReached) {
+            isReached = false;
+            alarms.clear(Alarm.HTTP_CONNECTIONS_FULL);
+            context.channel().config().setAutoRead(true);
+        }
     }
 }

@@ -1,7 +1,14 @@
 package io.openwit.source.http;
 
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
+import static io.netty.handler.codec.http.HttpResponseStatus.OK;
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
+import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
+import static io.netty.handler.codec.http.HttpResponseStatus.UNAUTHORIZED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.openwit.gateway.Encoding;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
@@ -12,19 +19,18 @@ import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.OtlpAnswers;
 import io.openwit.otlp.answer.RpcStatus;
-import java.nio.ByteBuffer;
+import io.openwit.otlp.answer.RpcStatus.Code;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import org.eclipse.jetty.http.HttpField;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.util.Callback;
+import java.util.function.BiConsumer;
 
 /// An answer to a client: a status, and a body in the content type of the request. Immutable.
 ///
 /// Source: OTLP specification, "OTLP/HTTP Response".
-record HttpAnswer(int status, boolean json, byte[] body, HttpFields headers) {
+///
+/// @param type of the body; empty if there is no body
+/// @param closes whether an HTTP/1 connection ends after this answer
+record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<String, String> headers, boolean closes) {
     static final String PROTOBUF_TYPE = "application/x-protobuf";
     static final String JSON_TYPE = "application/json";
 
@@ -45,68 +51,93 @@ record HttpAnswer(int status, boolean json, byte[] body, HttpFields headers) {
             "application/x-jsonlines", Encoding.NDJSON,
             TEXT_TYPE, Encoding.TEXT);
 
+    static final HttpResponseStatus TOO_LARGE = new HttpResponseStatus(413, "Payload Too Large");
+
+    /// The usual answers, for requests whose rows were all accepted as they are.
+    static final HttpAnswer ACCEPTED = ok(PROTOBUF_TYPE, new byte[0]);
+
+    static final HttpAnswer ACCEPTED_JSON = ofJson("{}");
+
     /// The answer for an outcome of the gateway.
     static HttpAnswer of(Outcome outcome, Signal signal, boolean json) {
         return switch (outcome) {
-            case Accepted accepted ->
-                new HttpAnswer(
-                        HttpStatus.OK_200,
-                        json,
-                        json ? OtlpAnswers.responseJson(signal, accepted) : OtlpAnswers.responseProtobuf(accepted),
-                        HttpFields.EMPTY);
+            case Accepted accepted -> accepted(accepted, signal, json);
             case Rejected rejected -> refusal(status(rejected.refusal()), OtlpAnswers.status(rejected), json);
             case Throttled throttled ->
                 refusal(
-                        throttled.overQuota() ? HttpStatus.TOO_MANY_REQUESTS_429 : HttpStatus.SERVICE_UNAVAILABLE_503,
+                        throttled.overQuota() ? TOO_MANY_REQUESTS : SERVICE_UNAVAILABLE,
                         OtlpAnswers.status(throttled),
                         json);
-            case Unavailable unavailable ->
-                refusal(HttpStatus.SERVICE_UNAVAILABLE_503, OtlpAnswers.status(unavailable), json);
+            case Unavailable unavailable -> refusal(SERVICE_UNAVAILABLE, OtlpAnswers.status(unavailable), json);
         };
+    }
+
+    private static HttpAnswer accepted(Accepted accepted, Signal signal, boolean json) {
+        HttpAnswer usual = json ? ACCEPTED_JSON : ACCEPTED;
+        byte[] body = json ? OtlpAnswers.responseJson(signal, accepted) : OtlpAnswers.responseProtobuf(accepted);
+        return body.length == usual.body.length ? usual : ok(usual.type, body);
     }
 
     /// An answer with this JSON, for a request that was accepted.
     static HttpAnswer ofJson(String json) {
-        return new HttpAnswer(HttpStatus.OK_200, true, json.getBytes(UTF_8), HttpFields.EMPTY);
+        return ok(JSON_TYPE, json.getBytes(UTF_8));
     }
 
-    private static int status(Refusal refusal) {
+    static HttpAnswer ok(String type, byte[] body) {
+        return new HttpAnswer(OK, type, body, Map.of(), false);
+    }
+
+    private static HttpResponseStatus status(Refusal refusal) {
         return switch (refusal) {
-            case MALFORMED -> HttpStatus.BAD_REQUEST_400;
-            case UNAUTHENTICATED -> HttpStatus.UNAUTHORIZED_401;
-            case FORBIDDEN -> HttpStatus.FORBIDDEN_403;
-            case TOO_LARGE -> HttpStatus.PAYLOAD_TOO_LARGE_413;
+            case MALFORMED -> BAD_REQUEST;
+            case UNAUTHENTICATED -> UNAUTHORIZED;
+            case FORBIDDEN -> FORBIDDEN;
+            case TOO_LARGE -> TOO_LARGE;
         };
+    }
+
+    /// The answer to a request that breaks the rules of HTTP, or to bytes that are not HTTP.
+    static HttpAnswer notHttp(HttpResponseStatus status) {
+        return refusal(status, new RpcStatus(Code.INVALID_ARGUMENT, status.reasonPhrase()), true).closing();
     }
 
     /// A refusal whose body is a `google.rpc.Status`. If the refusal has a delay, `Retry-After` gives it in whole
     /// seconds.
-    static HttpAnswer refusal(int status, RpcStatus refusal, boolean json) {
-        HttpFields.Mutable headers = HttpFields.build();
+    static HttpAnswer refusal(HttpResponseStatus status, RpcStatus refusal, boolean json) {
+        Map<String, String> headers = new LinkedHashMap<>();
         refusal.retryAfter().ifPresent(delay -> {
             long seconds = delay.toSeconds() + (delay.getNano() > 0 ? 1 : 0);
-            headers.put(HttpHeader.RETRY_AFTER, Math.max(1, seconds));
+            headers.put("Retry-After", Long.toString(Math.max(1, seconds)));
         });
-        if (status == HttpStatus.UNAUTHORIZED_401) {
-            headers.put(HttpHeader.WWW_AUTHENTICATE, "Bearer");
+        if (status.equals(UNAUTHORIZED)) {
+            headers.put("WWW-Authenticate", "Bearer");
         }
         byte[] body = json ? OtlpAnswers.statusJson(refusal) : OtlpAnswers.statusProtobuf(refusal);
-        return new HttpAnswer(status, json, body, headers.asImmutable());
+        return new HttpAnswer(status, json ? JSON_TYPE : PROTOBUF_TYPE, body, headers, false);
     }
 
-    /// The same answer with one more header.
-    HttpAnswer with(HttpHeader header, String value) {
-        return new HttpAnswer(
-                status, json, body, HttpFields.build(headers).add(new HttpField(header, value)).asImmutable());
+    /// The same answer with more headers.
+    HttpAnswer with(Map<String, String> more) {
+        if (more.isEmpty()) {
+            return this;
+        }
+        Map<String, String> all = new LinkedHashMap<>(headers);
+        all.putAll(more);
+        return new HttpAnswer(status, type, body, all, closes);
     }
 
-    /// Sends this answer. `callback` completes when it has been sent, or cannot be sent.
-    void send(Response response, Callback callback) {
-        response.setStatus(status);
-        response.getHeaders()
-                .put(HttpHeader.CONTENT_TYPE, json ? JSON_TYPE : PROTOBUF_TYPE)
-                .put(HttpHeader.CONTENT_LENGTH, body.length)
-                .add(headers);
-        response.write(true, ByteBuffer.wrap(body), callback);
+    /// The same answer as the last one of its connection.
+    HttpAnswer closing() {
+        return new HttpAnswer(status, type, body, headers, true);
+    }
+
+    /// Passes each header to `out`, except those about the connection.
+    void forEachHeader(String date, BiConsumer<String, String> out) {
+        out.accept("Date", date);
+        headers.forEach(out);
+        if (!type.isEmpty()) {
+            out.accept("Content-Type", type);
+        }
+        out.accept("Content-Length", Integer.toString(body.length));
     }
 }

@@ -1,164 +1,141 @@
 package io.openwit.source.http;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import io.openwit.gateway.Gateway;
-import io.openwit.otlp.answer.OtlpAnswers;
-import io.openwit.otlp.answer.RpcStatus;
-import io.openwit.otlp.answer.RpcStatus.Code;
+import io.openwit.model.Clocks;
 import io.openwit.telemetry.Telemetry;
+import io.openwit.tls.NettyTls;
 import java.io.IOException;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.SocketChannel;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
-import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.http.UriCompliance;
-import org.eclipse.jetty.http.UriCompliance.Violation;
-import org.eclipse.jetty.http2.server.AbstractHTTP2ServerConnectionFactory;
-import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
-import org.eclipse.jetty.io.ManagedSelector;
-import org.eclipse.jetty.io.SocketChannelEndPoint;
-import org.eclipse.jetty.io.WindowRateControl;
-import org.eclipse.jetty.server.ConnectionFactory;
-import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
 
 /// The OTLP/HTTP door, over HTTP/1.1 and HTTP/2, with or without TLS.
 ///
+/// Design note: it uses Java's NIO, because Netty's epoll cannot pause a connection whose client has closed its side.
+///
 /// Source: OTLP specification, "OTLP/HTTP".
 public final class OtlpHttpServer implements AutoCloseable {
-    private static final int MAX_HEADER_BYTES = 8 << 10;
     private static final int MAX_CONNECTIONS = 4096;
-    private static final int MAX_STREAMS_PER_CONNECTION = 128;
+    private static final int MAX_CLOSE_SECONDS = 5;
 
-    /// Bytes that a client may send on one HTTP/2 stream before the server has read them.
-    private static final int STREAM_WINDOW_BYTES = 1 << 20;
-
-    private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
-
-    /// Limits the resets, pings, settings and similar frames of one HTTP/2 connection. Source: CVE-2023-44487, "rapid
-    /// reset".
-    private static final int MAX_CONTROL_FRAMES_PER_SECOND = 100;
-
-    /// Threads for network I/O. Requests wait on virtual threads.
-    private static final int MAX_THREADS = 16;
-
-    private static final int MIN_THREADS = 4;
+    /// Up to this number there is one event loop for each core, because the loops also decrypt and decompress.
+    private static final int MAX_LOOPS = 16;
 
     private final HttpConfig config;
-    private final Server server;
-    private final ServerConnector connector;
-    private final HttpExportHandler handler;
+    private final Telemetry telemetry;
+    private final Clocks clocks;
+    private final Executor virtualThreads;
+    private final HttpExportHandler exports;
+    private final ConnectionLimit limit;
+    private volatile @Nullable EventLoopGroup loops;
+    private volatile @Nullable Channel listening;
 
-    /// @param virtualThreads runs each request, which blocks until its rows are durable
-    public OtlpHttpServer(HttpConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+    /// @param virtualThreads runs what is too slow for an event loop: dry runs, the decompression of large bodies, and
+    ///     the computations of TLS handshakes
+    public OtlpHttpServer(
+            HttpConfig config, Gateway gateway, Telemetry telemetry, Clocks clocks, Executor virtualThreads) {
+        this(config, gateway, telemetry, clocks, virtualThreads, MAX_CONNECTIONS);
+    }
+
+    OtlpHttpServer(
+            HttpConfig config, Gateway gateway, Telemetry telemetry, Clocks clocks, Executor virtualThreads,
+            int maxConnections) {
         this.config = config;
-        QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MIN_THREADS);
-        threads.setName("otlp-http");
-        threads.setDaemon(true);
-        server = new Server(threads);
-
-        HttpConfiguration http = new HttpConfiguration();
-        http.setRequestHeaderSize(MAX_HEADER_BYTES);
-        http.setSendServerVersion(false);
-        // [HttpExportHandler] ignores superfluous slashes.
-        http.setUriCompliance(UriCompliance.DEFAULT.with("OTLP", Violation.AMBIGUOUS_EMPTY_SEGMENT));
-        AbstractHTTP2ServerConnectionFactory http2 =
-                config.tls().isPresent() ? new HTTP2ServerConnectionFactory(http) : new PriorKnowledgeHttp2(http);
-        http2.setMaxConcurrentStreams(MAX_STREAMS_PER_CONNECTION);
-        http2.setInitialStreamRecvWindow(STREAM_WINDOW_BYTES);
-        http2.setInitialSessionRecvWindow(CONNECTION_WINDOW_BYTES);
-        http2.setRateControlFactory(new WindowRateControl.Factory(MAX_CONTROL_FRAMES_PER_SECOND));
-        http2.setStreamIdleTimeout(config.idleTimeout().toMillis());
-
-        connector = new ServerConnector(server, protocols(config, telemetry, new HttpConnectionFactory(http), http2)) {
-            @Override
-            protected SocketChannelEndPoint newEndPoint(
-                    SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-                ClientConnection connection =
-                        new ClientConnection(channel, selector, key, getScheduler(), config.tls().isPresent());
-                connection.setIdleTimeout(getIdleTimeout());
-                return connection;
-            }
-        };
-        connector.setHost(config.bind());
-        connector.setPort(config.port());
-        connector.setIdleTimeout(config.idleTimeout().toMillis());
-        // After an outage all clients connect at once. The default queue of 50 would overflow, and the kernel would
-        // reset some of the connections later.
-        connector.setAcceptQueueSize(MAX_CONNECTIONS);
-        server.addConnector(connector);
-        server.addBean(new ConnectionLimit(MAX_CONNECTIONS, connector, telemetry.alarms()));
-
-        handler = new HttpExportHandler(config, gateway, telemetry, virtualThreads);
-        server.setHandler(
-                config.allowedOrigins().isEmpty() ? handler : new BrowserAccess(config.allowedOrigins(), handler));
-        server.setErrorHandler(OtlpHttpServer::error);
-        server.setStopTimeout(0);
-    }
-
-    /// The protocols of a connection. With TLS, client and server agree on HTTP/1.1 or HTTP/2 during the handshake.
-    private static ConnectionFactory[] protocols(
-            HttpConfig config,
-            Telemetry telemetry,
-            HttpConnectionFactory http1,
-            AbstractHTTP2ServerConnectionFactory http2) {
-        if (config.tls().isEmpty()) {
-            return new ConnectionFactory[] {http1, http2};
-        }
-        ALPNServerConnectionFactory agreed = new ALPNServerConnectionFactory();
-        // Clients without ALPN speak HTTP/1.1.
-        agreed.setDefaultProtocol(http1.getProtocol());
-        ConnectionFactory encrypted =
-                config.tls().get().forJetty(agreed.getProtocol(), HttpExportHandler.SOURCE, telemetry.audit());
-        return new ConnectionFactory[] {encrypted, agreed, http2, http1};
-    }
-
-    /// Answers what Jetty refuses by itself, such as headers that are too long, or bytes that are not HTTP.
-    private static boolean error(Request request, Response response, Callback callback) {
-        int status = response.getStatus();
-        RpcStatus refusal = new RpcStatus(Code.INVALID_ARGUMENT, HttpStatus.getMessage(status));
-        // Clients drop the data after these two, although a retry may succeed.
-        if (status == HttpStatus.INTERNAL_SERVER_ERROR_500 || status == HttpStatus.REQUEST_TIMEOUT_408) {
-            refusal = new RpcStatus(Code.UNAVAILABLE, refusal.message(), Optional.of(OtlpAnswers.RETRY_DELAY));
-            status = HttpStatus.SERVICE_UNAVAILABLE_503;
-        }
-        HttpAnswer.refusal(status, refusal, true).send(response, callback);
-        return true;
+        this.telemetry = telemetry;
+        this.clocks = clocks;
+        this.virtualThreads = virtualThreads;
+        exports = new HttpExportHandler(config, gateway, telemetry, virtualThreads);
+        limit = new ConnectionLimit(maxConnections, telemetry.alarms());
     }
 
     /// Opens the door.
     ///
     /// @throws IOException the address cannot be bound; the message names it
     public void start() throws IOException {
-        try {
-            server.start();
-        } catch (Exception e) {
-            Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
+        EventLoopGroup group = new MultiThreadIoEventLoopGroup(
+                Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
+                new DefaultThreadFactory("otlp-http", true),
+                NioIoHandler.newFactory());
+        loops = group;
+        ChannelFuture bind = new ServerBootstrap()
+                .group(group)
+                .channel(NioServerSocketChannel.class)
+                // After an outage all clients connect at once. A short queue would overflow, and the kernel would reset
+                // some of the connections later.
+                .option(ChannelOption.SO_BACKLOG, MAX_CONNECTIONS)
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .handler(limit)
+                .childHandler(connections(group))
+                .bind(new InetSocketAddress(config.bind(), config.port()))
+                .awaitUninterruptibly();
+        if (!bind.isSuccess()) {
+            close();
+            String why = Objects.requireNonNullElse(bind.cause().getMessage(), "Unresolved address");
             throw new IOException(
-                    "OTLP/HTTP cannot listen on " + config.bind() + ":" + config.port() + ": " + cause.getMessage(), e);
+                    "OTLP/HTTP cannot listen on " + config.bind() + ":" + config.port() + ": " + why, bind.cause());
         }
+        listening = bind.channel();
+    }
+
+    private ChannelHandler connections(EventLoopGroup group) {
+        Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
+        for (EventExecutor executor : group) {
+            ConnectionLoop loop = new ConnectionLoop(config, exports, clocks, limit::isReached);
+            loop.checkOn(executor);
+            byLoop.put(executor, loop);
+        }
+        Optional<NettyTls> tls =
+                config.tls().map(door -> door.forNetty(HttpExportHandler.SOURCE, telemetry.audit(), virtualThreads));
+        return new ChannelInitializer<SocketChannel>() {
+            @Override
+            protected void initChannel(SocketChannel channel) {
+                ConnectionLoop loop = Objects.requireNonNull(byLoop.get(channel.eventLoop()));
+                ClientConnection client = new ClientConnection(channel, loop);
+                loop.add(client);
+                channel.config().setRecvByteBufAllocator(new ReadSizes());
+                channel.pipeline().addLast(client);
+                tls.ifPresent(encrypted -> encrypted.addTo(channel));
+                channel.pipeline().addLast(client.newChoice());
+            }
+        };
     }
 
     /// The port that the server listens on. Valid after [#start].
     public int port() {
-        return connector.getLocalPort();
+        return ((InetSocketAddress) Objects.requireNonNull(listening, "not started").localAddress()).getPort();
     }
 
     /// Accepts no further connections or requests, waits for those in flight, and cuts off the rest after `drain`.
     ///
     /// @throws InterruptedException the wait was interrupted; the requests in flight have been cut off
     public void close(Duration drain) throws InterruptedException {
-        connector.shutdown();
+        exports.refuseRequests();
         try {
-            handler.drain(drain);
+            Channel socket = listening;
+            if (socket != null && socket.isOpen()) {
+                socket.close().await();
+            }
+            exports.drain(drain);
         } finally {
             close();
         }
@@ -167,10 +144,9 @@ public final class OtlpHttpServer implements AutoCloseable {
     /// Cuts off all requests in flight.
     @Override
     public void close() {
-        try {
-            server.stop();
-        } catch (Exception e) {
-            throw new IllegalStateException("OTLP/HTTP cannot be stopped", e);
+        EventLoopGroup group = loops;
+        if (group != null) {
+            group.shutdownGracefully(0, MAX_CLOSE_SECONDS, SECONDS).awaitUninterruptibly(MAX_CLOSE_SECONDS, SECONDS);
         }
     }
 }

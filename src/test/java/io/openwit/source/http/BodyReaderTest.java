@@ -3,6 +3,7 @@ package io.openwit.source.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.buffer.Unpooled;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.limits.BodyRefusedException;
@@ -14,23 +15,21 @@ import io.openwit.source.CorruptBodyException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.zip.GZIPOutputStream;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.Content;
-import org.eclipse.jetty.server.Request;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the limits and permits of gzip bodies, for each way in which a body can arrive.
 class BodyReaderTest {
     private static final int MAX_BYTES = Compression.MAX_WHOLE_BYTES + (1 << 18);
     private static final int CHUNK_BYTES = 10_000;
+
+    private static final BodyReader.Packing GZIP = BodyReader.packing(List.of("gzip"));
 
     enum Arrival {
         COMPLETE,
@@ -103,6 +102,25 @@ class BodyReaderTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBombIsLeftToAnotherThreadWhateverItsTrailerClaims(boolean lies) throws Exception {
+        Limits limits = new Limits();
+        limits.maxRequestBytes = 2 * BodyReader.MAX_QUICK_PLAIN_BYTES;
+        limits.maxBufferBytes = 4L * limits.maxRequestBytes;
+        at = new GatewayFixture(limits);
+        byte[] bomb = gzip(new byte[limits.maxRequestBytes]);
+        if (lies) {
+            bomb[bomb.length - 2] = 0;
+        }
+        try (RequestBody body = newBody()) {
+            body.write(bomb, 0, bomb.length);
+
+            assertThat(new BodyReader(limits.maxRequestBytes).decompressQuickly(GZIP, body)).isFalse();
+            assertThat(Arrays.copyOf(body.array(), body.length())).isEqualTo(bomb);
+        }
+    }
+
     private void open(long bufferBytes) {
         if (at != null) {
             allPermitsAreBack();
@@ -128,31 +146,15 @@ class BodyReaderTest {
     }
 
     private static void read(Arrival arrival, byte[] packed, RequestBody body) throws Exception {
-        ByteBuffer unread = ByteBuffer.wrap(packed);
-        Request request = request(unread, arrival == Arrival.CHUNKED ? -1 : packed.length);
         BodyReader reader = new BodyReader(MAX_BYTES);
-        if (arrival == Arrival.COMPLETE) {
-            assertThat(BodyReader.neverWaits(request)).isTrue();
-            reader.read(request, unread, body);
-        } else {
-            reader.read(request, new BodyInput(request, MAX_BYTES), body);
+        body.expect(arrival == Arrival.CHUNKED ? 0 : packed.length);
+        int step = arrival == Arrival.COMPLETE ? packed.length : CHUNK_BYTES;
+        for (int from = 0; from < packed.length; from += step) {
+            reader.append(Unpooled.wrappedBuffer(packed, from, Math.min(step, packed.length - from)), body);
         }
-    }
-
-    private static Request request(ByteBuffer unread, long length) {
-        return (Request) Proxy.newProxyInstance(
-                Request.class.getClassLoader(),
-                new Class<?>[] {Request.class},
-                (_, method, _) -> switch (method.getName()) {
-                    case "getHeaders" -> HttpFields.build().add(HttpHeader.CONTENT_ENCODING, "gzip");
-                    case "getLength" -> length;
-                    case "read" -> {
-                        byte[] chunk = new byte[Math.min(CHUNK_BYTES, unread.remaining())];
-                        unread.get(chunk);
-                        yield Content.Chunk.from(ByteBuffer.wrap(chunk), !unread.hasRemaining());
-                    }
-                    default -> throw new UnsupportedOperationException(method.getName());
-                });
+        if (!reader.decompressQuickly(GZIP, body)) {
+            reader.decompress(GZIP, body);
+        }
     }
 
     /// Bytes that do not shrink.

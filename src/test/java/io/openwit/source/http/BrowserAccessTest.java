@@ -41,6 +41,7 @@ class BrowserAccessTest {
                         "127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1), 1 << 20, List.of(origins)),
                 behind.gateway,
                 behind.telemetry,
+                behind.clocks,
                 behind.virtualThreads);
         server.start();
     }

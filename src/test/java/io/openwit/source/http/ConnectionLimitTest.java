@@ -10,35 +10,36 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimitTest {
     @Test
     void idleConnectionsMakeRoomForOthers() throws Exception {
         try (DoorFixture door = new DoorFixture()) {
-            Server server = new Server();
-            ServerConnector connector = new ServerConnector(server);
-            connector.setHost("127.0.0.1");
-            connector.setIdleTimeout(Duration.ofMinutes(5).toMillis());
-            server.addConnector(connector);
-            server.addBean(new ConnectionLimit(2, connector, door.telemetry.alarms()));
-            server.start();
-            try (Socket one = answered(connector);
-                    Socket two = answered(connector);
-                    Socket three = answered(connector)) {
+            OtlpHttpServer server = serverOfTwo(door);
+            try (Socket one = answered(server);
+                    Socket two = answered(server);
+                    Socket three = answered(server)) {
                 assertThat(three.isConnected()).isTrue();
                 assertThat(List.of(one, two)).anyMatch(ConnectionLimitTest::isClosedByServer);
             } finally {
-                server.stop();
+                server.close();
             }
         }
     }
 
+    private static OtlpHttpServer serverOfTwo(DoorFixture door) throws IOException {
+        Duration never = Duration.ofMinutes(5);
+        OtlpHttpServer server = new OtlpHttpServer(
+                new HttpConfig("127.0.0.1", 0, 10, never, never, 1 << 20, List.of()),
+                door.gateway, door.telemetry, door.clocks, door.virtualThreads, 2);
+        server.start();
+        return server;
+    }
+
     /// A connection that has been used once.
-    private static Socket answered(ServerConnector connector) throws IOException {
-        Socket socket = new Socket("127.0.0.1", connector.getLocalPort());
+    private static Socket answered(OtlpHttpServer server) throws IOException {
+        Socket socket = new Socket("127.0.0.1", server.port());
         socket.setSoTimeout(60_000);
         socket.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII));
         assertThat(socket.getInputStream().read()).isEqualTo('H');
@@ -58,22 +59,17 @@ class ConnectionLimitTest {
     @Test
     void anAlarmStandsWhileClientsAreKeptWaiting() throws Exception {
         try (DoorFixture door = new DoorFixture()) {
-            Server server = new Server();
-            ServerConnector connector = new ServerConnector(server);
-            connector.setHost("127.0.0.1");
-            server.addConnector(connector);
-            server.addBean(new ConnectionLimit(2, connector, door.telemetry.alarms()));
-            server.start();
+            OtlpHttpServer server = serverOfTwo(door);
             try {
-                try (Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
-                        Socket _ = new Socket("127.0.0.1", connector.getLocalPort());
-                        Socket _ = new Socket("127.0.0.1", connector.getLocalPort())) {
+                try (Socket _ = new Socket("127.0.0.1", server.port());
+                        Socket _ = new Socket("127.0.0.1", server.port());
+                        Socket _ = new Socket("127.0.0.1", server.port())) {
                     await().until(
                             () -> door.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
                 }
                 await().until(() -> door.telemetry.alarms().standing().isEmpty());
             } finally {
-                server.stop();
+                server.close();
             }
         }
     }

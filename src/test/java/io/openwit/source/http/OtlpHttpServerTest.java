@@ -608,7 +608,7 @@ class OtlpHttpServerTest {
             await().until(() -> !behind.batches.isEmpty());
             byte[] next = "GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8);
             socket.getOutputStream().write(next);
-            awaitFirstByteRead(socket, next.length);
+            awaitRead(socket);
             written.countDown();
 
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
@@ -795,8 +795,8 @@ class OtlpHttpServerTest {
             socket.getOutputStream().write(body);
             await().until(() -> !behind.batches.isEmpty());
             socket.getOutputStream().write(head);
+            awaitRead(socket);
             socket.getOutputStream().write(body);
-            awaitFirstByteRead(socket, head.length + body.length);
             release.countDown();
 
             assertThat(readHead(socket.getInputStream())).startsWith("HTTP/1.1 200");
@@ -984,6 +984,7 @@ class OtlpHttpServerTest {
                 new HttpConfig("127.0.0.1", port, MAX_REQUESTS, bodyLimit, idle, MAX_PAYLOAD_BYTES, List.of()),
                 behind.gateway,
                 behind.telemetry,
+                behind.clocks,
                 behind.virtualThreads);
     }
 
@@ -1016,9 +1017,9 @@ class OtlpHttpServerTest {
         return com.google.rpc.Status.parseFrom(answer.body());
     }
 
-    /// Waits until the server watches the connection, which makes it read one byte of the next request.
-    private static void awaitFirstByteRead(Socket client, int sent) {
-        await().until(() -> unreadByServer(client), unread -> unread == sent - 1);
+    /// Waits until the server has read the next request, as it does while it watches the connection.
+    private static void awaitRead(Socket client) {
+        await().until(() -> unreadByServer(client), unread -> unread == 0);
     }
 
     /// The length of the receive queue at the server's end of a connection. Source: proc_net(5).

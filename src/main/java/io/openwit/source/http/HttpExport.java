@@ -1,0 +1,164 @@
+package io.openwit.source.http;
+
+import io.netty.buffer.ByteBuf;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.PendingAnswer;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.source.CorruptBodyException;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// An admitted request: receives its body, submits it to the gateway and answers with the outcome.
+///
+/// The event loop of the connection calls all methods. Slow work runs on a virtual thread, which has the body for that
+/// time and then passes the request back to the loop.
+final class HttpExport {
+    private final Door door;
+    private final HttpExchange exchange;
+    private final ExportRequest request;
+    private final BodyReader.Packing packing;
+    private final boolean isDryRun;
+    private final boolean json;
+
+    private boolean isReceiving = true;
+    private boolean hasClientGone;
+    private @Nullable PendingAnswer pending;
+
+    /// What the requests of a door share.
+    ///
+    /// @param leave takes back what a request holds; called once for each, by any thread
+    record Door(
+            Gateway gateway,
+            BodyReader bodies,
+            HttpDryRuns dryRuns,
+            HttpRefusals refusals,
+            Executor virtualThreads,
+            Consumer<ExportRequest> leave) {}
+
+    /// @param request with an empty body
+    HttpExport(Door door, HttpExchange exchange, ExportRequest request, BodyReader.Packing packing, boolean isDryRun) {
+        this.door = door;
+        this.exchange = exchange;
+        this.request = request;
+        this.packing = packing;
+        this.isDryRun = isDryRun;
+        json = request.encoding() != Encoding.PROTOBUF;
+    }
+
+    /// Whether more of the body is awaited. Only then may [#content], [#end] and [#stalled] be called.
+    boolean isReceiving() {
+        return isReceiving;
+    }
+
+    /// @param bytes borrowed until this returns
+    void content(ByteBuf bytes) {
+        try {
+            door.bodies.append(bytes, request.body());
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
+            finish(refusal(e));
+        }
+    }
+
+    /// The body is complete.
+    void end() {
+        isReceiving = false;
+        try {
+            boolean isPlain = door.bodies.decompressQuickly(packing, request.body());
+            if (isPlain && !isDryRun) {
+                submit();
+            } else {
+                door.virtualThreads.execute(() -> backToLoop(workSlowly(isPlain)));
+            }
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
+            finish(refusal(e));
+        }
+    }
+
+    /// Runs on a virtual thread, and returns the next step.
+    private Runnable workSlowly(boolean isPlain) {
+        try {
+            if (!isPlain) {
+                door.bodies.decompress(packing, request.body());
+            }
+            if (!isDryRun) {
+                return this::submit;
+            }
+            HttpAnswer shown = door.dryRuns.answer(withBody());
+            return () -> finish(shown);
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
+            return () -> finish(refusal(e));
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the callback does not throw
+    private void submit() {
+        PendingAnswer submitted;
+        try {
+            submitted = door.gateway.submit(withBody());
+        } catch (RuntimeException | Error e) {
+            finish(refusal(e));
+            return;
+        }
+        pending = submitted;
+        if (hasClientGone) {
+            submitted.undelivered();
+        }
+        submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(
+                () -> finish(mistake == null ? HttpAnswer.of(outcome, request.signal(), json) : refusal(mistake))));
+    }
+
+    /// A request looks at its body when it is made, to recognise lines of JSON.
+    private ExportRequest withBody() {
+        return request.in(request.encoding());
+    }
+
+    /// Any thread may call this. Netty wakes a sleeping loop once, however many steps come.
+    private void backToLoop(Runnable step) {
+        try {
+            exchange.client().executor().execute(step);
+        } catch (RejectedExecutionException _) {
+            // The door has stopped, and has closed the connection.
+            door.leave.accept(request);
+        }
+    }
+
+    /// The body did not arrive in time.
+    void stalled() {
+        // Not 408, after which OTLP clients drop the data.
+        finish(door.refusals.unavailable("timeout", "the body did not arrive in time", json).closing());
+    }
+
+    /// The client sends nothing more, and may not read the answer. The gateway hears of that at once, because the
+    /// client may retry at once. May be called at any time.
+    void clientGone() {
+        hasClientGone = true;
+        if (isReceiving) {
+            finish(door.refusals.malformed("the body did not arrive completely", json).closing());
+        } else if (pending != null) {
+            pending.undelivered();
+        }
+    }
+
+    private HttpAnswer refusal(Throwable failure) {
+        return switch (failure) {
+            case BodyRefusedException refused -> HttpAnswer.of(refused.outcome(), request.signal(), json);
+            case LargeBodyException _ -> door.refusals.bodyTooLarge(door.bodies.maxBytes(), json);
+            case CorruptBodyException corrupt -> door.refusals.malformed(corrupt.reason(), json);
+            case IOException _ -> door.refusals.malformed("the body cannot be decompressed", json);
+            default -> door.refusals.internal(request.signal(), failure, json);
+        };
+    }
+
+    private void finish(HttpAnswer answer) {
+        isReceiving = false;
+        // The slot is free before the client can send its next request. A door that stops closes the connection on
+        // this thread, and so after the answer.
+        door.leave.accept(request);
+        exchange.answer(answer);
+    }
+}

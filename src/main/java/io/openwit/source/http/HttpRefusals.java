@@ -1,0 +1,56 @@
+package io.openwit.source.http;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
+import static io.netty.handler.codec.http.HttpResponseStatus.UNSUPPORTED_MEDIA_TYPE;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.openwit.model.Signal;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
+import io.openwit.otlp.answer.RpcStatus.Code;
+import io.openwit.telemetry.Metrics;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Makes the refusals of the door itself and counts them, as the gateway does not see them. Thread-safe.
+record HttpRefusals(Metrics metrics) {
+    private static final Logger LOG = Logger.getLogger(HttpRefusals.class.getName());
+
+    HttpAnswer unsupported(String what, boolean json) {
+        return refusal("unsupported", UNSUPPORTED_MEDIA_TYPE, new RpcStatus(Code.INVALID_ARGUMENT, what), json);
+    }
+
+    HttpAnswer malformed(String what, boolean json) {
+        return refusal("malformed", BAD_REQUEST, new RpcStatus(Code.INVALID_ARGUMENT, what), json);
+    }
+
+    HttpAnswer bodyTooLarge(int maxBytes, boolean json) {
+        return tooLarge("the body is larger than " + maxBytes + " bytes", json);
+    }
+
+    HttpAnswer tooLarge(String what, boolean json) {
+        return refusal("too_large", HttpAnswer.TOO_LARGE, new RpcStatus(Code.RESOURCE_EXHAUSTED, what), json);
+    }
+
+    /// Logs a mistake of OpenWit. The client may retry, which it would not do after a 500.
+    HttpAnswer internal(Signal signal, Throwable mistake, boolean json) {
+        LOG.log(Level.SEVERE, "export failed: source=http signal=" + signal.label(), mistake);
+        return unavailable("internal", "internal error; the server has logged it", json);
+    }
+
+    HttpAnswer unavailable(String reason, String what, boolean json) {
+        RpcStatus status = new RpcStatus(Code.UNAVAILABLE, what, Optional.of(OtlpAnswers.RETRY_DELAY));
+        return refusal(reason, SERVICE_UNAVAILABLE, status, json);
+    }
+
+    HttpAnswer refusal(String reason, HttpResponseStatus status, RpcStatus refusal, boolean json) {
+        count(reason);
+        return HttpAnswer.refusal(status, refusal, json);
+    }
+
+    void count(String reason) {
+        metrics.requestsRefused.labelValues(HttpExportHandler.SOURCE, reason).inc();
+    }
+}
