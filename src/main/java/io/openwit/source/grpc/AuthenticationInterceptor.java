@@ -17,7 +17,9 @@ import io.openwit.model.Signal;
 import io.openwit.otlp.answer.OtlpAnswers;
 import io.openwit.otlp.answer.RpcStatus;
 import io.openwit.tls.ServerTls;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates the caller of each call by its metadata alone. The server never asks for the message of a refused
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class AuthenticationInterceptor implements ServerInterceptor {
     /// The authenticated caller, for the handler behind this interceptor.
     static final Context.Key<Caller> CALLER = Context.key("openwit-caller");
+
+    /// The keys of the few headers that the gateway asks for.
+    private static final Map<String, Metadata.Key<String>> KEYS = new ConcurrentHashMap<>();
 
     private final Gateway gateway;
     private final Signal signal;
@@ -63,13 +68,12 @@ final class AuthenticationInterceptor implements ServerInterceptor {
 
     /// @param source the service, as in metrics
     static Peer peer(String source, ServerCall<?, ?> call, Metadata headers) {
-        String address = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
         Optional<String> certificateName =
                 ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
-        return new Peer(source, address, certificateName, name -> header(headers, name));
+        return new Peer(source, ConnectionCounter.address(call), certificateName, name -> header(headers, name));
     }
 
     static @Nullable String header(Metadata headers, String name) {
-        return headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
+        return headers.get(KEYS.computeIfAbsent(name, _ -> Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
     }
 }

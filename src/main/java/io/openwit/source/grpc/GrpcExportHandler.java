@@ -1,6 +1,5 @@
 package io.openwit.source.grpc;
 
-import io.grpc.Context;
 import io.grpc.HasByteBuffer;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -8,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.netty.util.internal.ThreadExecutorMap;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
@@ -29,6 +29,8 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -63,15 +65,21 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
         return export;
     }
 
-    /// One call. gRPC calls the methods of the listener one after the other, each on a virtual thread, and only they
-    /// use [#body]. The methods of [Reception.Excess] run on the connection's thread. A second message can trigger them
-    /// while the first is still being copied.
+    /// One call. gRPC calls the methods of the listener one after the other, and only they use [#body]. They run on the
+    /// connection's thread and must not block, or on virtual threads if the message is compressed. The methods of
+    /// [Reception.Excess] run on the connection's thread. A second message can trigger them while the first is still
+    /// being decompressed.
     private final class Export extends ServerCall.Listener<InputStream> implements Reception.Excess {
         private final ServerCall<InputStream, byte[]> call;
         private final Reception reception;
         private final Caller caller;
         private final @Nullable String idempotencyKey;
+
+        /// Null again when the gateway has the body.
         private @Nullable RequestBody body;
+
+        private @Nullable PendingAnswer pending;
+
         /// Set by the thread that answers the call, so that only one does.
         private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -107,6 +115,7 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
                 body = gateway.newBody(caller.tenant(), OtlpGrpcServer.SOURCE);
                 copy(message, body);
             } catch (BodyRefusedException e) {
+                giveBack();
                 answer(e.outcome());
             } catch (CorruptBodyException e) {
                 refuse("malformed", new RpcStatus(RpcStatus.Code.INVALID_ARGUMENT, e.reason()));
@@ -129,20 +138,41 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
                 return;
             }
             try {
-                PendingAnswer pending = gateway.submit(new ExportRequest(
+                pending = gateway.submit(new ExportRequest(
                         caller, signal, Encoding.PROTOBUF, whole, idempotencyKey, OtlpGrpcServer.SOURCE));
-                // The context ends with the call. It has a cancellation cause if the client has cancelled the call, if
-                // its deadline has passed, or if the connection broke before the answer was written.
-                Context.current().addListener(
-                        call -> {
-                            if (call.cancellationCause() != null) {
-                                pending.undelivered();
-                            }
-                        },
-                        Runnable::run);
-                answer(pending.outcome().join());
             } catch (RuntimeException | Error e) {
                 close(failures.refusal(signal, e));
+                return;
+            }
+            body = null;
+            answerLater(pending, whole);
+        }
+
+        /// Answers on the connection's thread if this is it. The answers of one batch then leave in one write, and the
+        /// thread that delivers batches only wakes it.
+        @SuppressWarnings("FutureReturnValueIgnored") // the callback does not throw
+        private void answerLater(PendingAnswer submitted, RequestBody whole) {
+            Executor loop = ThreadExecutorMap.currentExecutor();
+            submitted.outcome().whenComplete((outcome, mistake) -> {
+                Runnable reply = () -> reply(whole, outcome, mistake);
+                try {
+                    Objects.<Executor>requireNonNullElse(loop, Runnable::run).execute(reply);
+                } catch (RejectedExecutionException _) {
+                    whole.close(); // the server has stopped, and has cancelled the call
+                }
+            });
+        }
+
+        private void reply(RequestBody whole, Outcome outcome, @Nullable Throwable mistake) {
+            whole.close();
+            try {
+                if (mistake == null) {
+                    answer(outcome);
+                } else {
+                    end(failures.refusal(signal, mistake));
+                }
+            } catch (RuntimeException | Error e) {
+                end(failures.refusal(signal, e));
             }
         }
 
@@ -165,12 +195,15 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
                             Optional.of(OtlpAnswers.RETRY_DELAY)));
         }
 
-        /// The client has cancelled the call or disconnected. gRPC calls this after a request in flight has ended. Rows
-        /// that are in the WAL by then stay there.
+        /// The client has cancelled the call, its deadline has passed, or the connection broke before the answer was
+        /// written. A request in flight goes on, and its rows stay in the WAL.
         @Override
         public void onCancel() {
             closed.set(true);
             giveBack();
+            if (pending != null) {
+                pending.undelivered();
+            }
         }
 
         @Override
@@ -182,14 +215,13 @@ final class GrpcExportHandler implements ServerCallHandler<InputStream, byte[]> 
         private void answer(Outcome outcome) {
             switch (outcome) {
                 case Accepted accepted -> accept(OtlpAnswers.responseProtobuf(accepted));
-                case Rejected rejected -> close(OtlpAnswers.status(rejected));
-                case Throttled throttled -> close(OtlpAnswers.status(throttled));
-                case Unavailable unavailable -> close(OtlpAnswers.status(unavailable));
+                case Rejected rejected -> end(OtlpAnswers.status(rejected));
+                case Throttled throttled -> end(OtlpAnswers.status(throttled));
+                case Unavailable unavailable -> end(OtlpAnswers.status(unavailable));
             }
         }
 
         private void accept(byte[] response) {
-            giveBack();
             if (closed.compareAndSet(false, true)) {
                 call.sendHeaders(new Metadata());
                 call.sendMessage(response);

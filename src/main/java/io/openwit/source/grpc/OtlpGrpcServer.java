@@ -71,7 +71,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
     private final BulkService bulk;
     private final HealthService health;
 
-    /// @param virtualThreads runs each call, which blocks until its rows are durable
+    /// @param virtualThreads runs the calls that may be slow: see [CallThreads]
     /// @param others further services on the same port, with their own interceptors; `maxMessageBytes` limits their
     ///     messages, too
     public OtlpGrpcServer(
@@ -86,7 +86,8 @@ public final class OtlpGrpcServer implements AutoCloseable {
                 .orElseGet(InsecureServerCredentials::create);
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                 new InetSocketAddress(config.bind(), config.port()), credentials)
-                .executor(virtualThreads)
+                .directExecutor()
+                .callExecutor(new CallThreads(virtualThreads))
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .addStreamTracerFactory(new Reception.Factory(

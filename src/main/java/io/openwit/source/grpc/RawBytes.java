@@ -1,8 +1,11 @@
 package io.openwit.source.grpc;
 
+import io.grpc.Drainable;
 import io.grpc.MethodDescriptor.Marshaller;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 
 /// Passes messages through gRPC as raw bytes.
 final class RawBytes {
@@ -22,7 +25,7 @@ final class RawBytes {
     static final Marshaller<byte[]> RESPONSE = new Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
+            return new Response(value);
         }
 
         @Override
@@ -32,4 +35,16 @@ final class RawBytes {
     };
 
     private RawBytes() {}
+
+    /// gRPC would copy any other stream through a new array of 8 KiB.
+    private static final class Response extends ByteArrayInputStream implements Drainable {
+        Response(byte[] bytes) {
+            super(bytes);
+        }
+
+        @Override
+        public int drainTo(OutputStream out) throws IOException {
+            return (int) transferTo(out);
+        }
+    }
 }

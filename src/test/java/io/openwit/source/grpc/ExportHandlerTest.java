@@ -3,6 +3,7 @@ package io.openwit.source.grpc;
 import static io.openwit.source.DoorFixture.MAX_REQUEST_BYTES;
 import static io.openwit.source.DoorFixture.TOKEN;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -11,6 +12,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Peer;
+import io.openwit.model.Outcome;
+import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.source.DoorFixture;
 import java.io.ByteArrayInputStream;
@@ -70,7 +73,7 @@ class ExportHandlerTest {
                 if (pos > MAX_REQUEST_BYTES / 2 && call.status.isOk()) {
                     CompletableFuture.runAsync(((Reception.Excess) listener)::tooMuchAtOnce).join();
                 }
-                return super.read(to, offset, length);
+                return super.read(to, offset, Math.min(length, 1 << 14));
             }
         });
         listener.onComplete();
@@ -78,6 +81,24 @@ class ExportHandlerTest {
         assertThat(call.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(behind.telemetry.metrics().memoryPermitsBytes.labelValues("used").get()).isZero();
         assertThat(behind.gateway.idle()).isTrue();
+    }
+
+    /// The listener runs on the connection's thread, which serves other calls meanwhile.
+    @Test
+    void aCallWaitsWithoutAThreadAndKeepsItsBodyUntilItsOutcomeAlsoIfItIsCancelled() throws Exception {
+        CompletableFuture<Outcome> disk = new CompletableFuture<>();
+        behind.node = _ -> disk.join();
+        ServerCall.Listener<InputStream> listener = start(new Call());
+        try {
+            listener.onMessage(new ByteArrayInputStream(DoorFixture.request(Signal.LOGS, 1)));
+            listener.onHalfClose();
+            listener.onCancel();
+
+            assertThat(behind.gateway.waiting()).isOne();
+        } finally {
+            disk.complete(new Accepted(1, 0, 0, ""));
+        }
+        await().until(behind.gateway::idle);
     }
 
     private ServerCall.Listener<InputStream> start(Call call) throws Exception {
