@@ -18,7 +18,7 @@ public final class NettyTls {
     }
 
     /// Adds TLS at the end of the pipeline of a new connection. The caller limits the time of the handshake.
-    public void addTo(Channel channel) {
+    public SslHandler addTo(Channel channel) {
         SslHandler tls = context.newHandler(channel.alloc(), computations);
         tls.setHandshakeTimeoutMillis(0);
         channel.pipeline().addLast(tls);
@@ -31,5 +31,6 @@ public final class NettyTls {
                 handshakes.failed(link.client(), handshake.cause());
             }
         });
+        return tls;
     }
 }

@@ -98,7 +98,7 @@ class TlsDoorsTest {
                     HttpRequest.newBuilder(URI.create("https://localhost:" + http.port() + "/v1/logs"))
                             .header("Content-Type", "application/x-protobuf")
                             .header("Authorization", "Bearer " + DoorFixture.TOKEN)
-                            .POST(HttpRequest.BodyPublishers.ofByteArray(DoorFixture.request(Signal.LOGS, 3)))
+                            .POST(HttpRequest.BodyPublishers.ofByteArray(DoorFixture.request(Signal.LOGS, 5_000)))
                             .build(),
                     HttpResponse.BodyHandlers.ofByteArray());
 
@@ -106,7 +106,7 @@ class TlsDoorsTest {
             assertThat(answer.version()).isEqualTo(version);
             assertThat(answer.sslSession().orElseThrow().getProtocol()).isEqualTo(protocol);
         }
-        assertThat(behind.rows()).isEqualTo(3);
+        assertThat(behind.rows()).isEqualTo(5_000);
     }
 
     @Test

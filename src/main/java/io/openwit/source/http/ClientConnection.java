@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -15,6 +14,7 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.openwit.gateway.access.Peer;
 import io.openwit.gateway.limits.CountedConnection;
+import io.openwit.tls.NettyTls;
 import io.openwit.tls.ServerTls;
 import java.io.IOException;
 import java.util.List;
@@ -39,6 +39,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final CountedConnection counted = new CountedConnection();
     private final long openedNanos;
     private long activeNanos;
+    private @Nullable SslHandler tls;
     private Optional<String> certificateName = Optional.empty();
 
     /// Null until the first bytes of a request have arrived.
@@ -59,9 +60,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         openedNanos = touch();
     }
 
-    /// The handler that follows this one, or that of TLS.
-    ChannelHandler newChoice() {
-        return new Choice();
+    /// Adds the handlers of the connection.
+    ///
+    /// @param encryption empty for a door without TLS
+    void open(Optional<NettyTls> encryption) {
+        channel.pipeline().addLast(this);
+        if (encryption.isPresent()) {
+            tls = encryption.get().addTo(channel);
+            tls.setCumulator(Leftovers.CUMULATOR);
+        }
+        channel.pipeline().addLast(new Choice());
     }
 
     SocketChannel channel() {
@@ -126,6 +134,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         context.fireChannelRead(bytes);
     }
 
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (tls != null) {
+            context.fireChannelRead(Leftovers.SHRINK);
+        }
+        context.fireChannelReadComplete();
+    }
+
     /// Waits for the first bytes, and replaces itself by the handler of their protocol.
     private final class Choice extends ByteToMessageDecoder {
         @Override
@@ -135,7 +151,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             if (mayBeHttp2 && known < HTTP2_START.readableBytes()) {
                 return;
             }
-            SslHandler tls = context.pipeline().get(SslHandler.class);
             certificateName = ServerTls.clientName(tls == null ? null : tls.engine().getSession());
             if (mayBeHttp2) {
                 Http2Streams streams = new Http2Streams(ClientConnection.this);

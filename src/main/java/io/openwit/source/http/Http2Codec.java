@@ -44,6 +44,7 @@ final class Http2Codec extends Http2ConnectionHandler {
             Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings,
             ClientConnection client) {
         super(decoder, encoder, settings);
+        setCumulator(Leftovers.CUMULATOR);
         this.client = client;
     }
 
@@ -53,6 +54,14 @@ final class Http2Codec extends Http2ConnectionHandler {
         decoder().flowController().incrementWindowSize(
                 connection().connectionStream(), CONNECTION_WINDOW_BYTES - Http2CodecUtil.DEFAULT_WINDOW_SIZE);
         flush(context);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+        if (actualReadableBytes() > 0) {
+            channelRead(context, Leftovers.SHRINK);
+        }
+        super.channelReadComplete(context);
     }
 
     @Override

@@ -113,9 +113,7 @@ public final class OtlpHttpServer implements AutoCloseable {
                 ClientConnection client = new ClientConnection(channel, loop);
                 loop.add(client);
                 channel.config().setRecvByteBufAllocator(new ReadSizes());
-                channel.pipeline().addLast(client);
-                tls.ifPresent(encrypted -> encrypted.addTo(channel));
-                channel.pipeline().addLast(client.newChoice());
+                client.open(tls);
             }
         };
     }
