@@ -18,13 +18,16 @@ import io.openwit.flight.FlightMessage;
 import io.openwit.flight.FlightPut;
 import io.openwit.flight.PutMessage;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /// A Flight endpoint that stores nothing and answers each batch with its id. Benchmarks use it to measure only the
-/// sender.
+/// sender. It also takes OTLP/gRPC, and counts the rows of both.
 ///
 /// Source: Apache Arrow, `Flight.proto`; docs/flight.md.
 final class AnsweringEndpoint implements AutoCloseable {
@@ -35,6 +38,7 @@ final class AnsweringEndpoint implements AutoCloseable {
     private final EventLoopGroup threads =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("endpoint", true), NioIoHandler.newFactory());
 
+    private final LongAdder rows = new LongAdder();
     private final Server server;
 
     /// Opens the endpoint on a free port of the loopback interface.
@@ -49,6 +53,7 @@ final class AnsweringEndpoint implements AutoCloseable {
                 .addService(ServerServiceDefinition.builder(FlightPut.SERVICE)
                         .addMethod(FlightPut.METHOD, (call, _) -> answering(call))
                         .build())
+                .addServices(Stream.of(Signal.values()).map(each -> ExportCounter.service(each, rows::add)).toList())
                 .build()
                 .start();
     }
@@ -57,7 +62,12 @@ final class AnsweringEndpoint implements AutoCloseable {
         return server.getPort();
     }
 
-    private static ServerCall.Listener<PutMessage> answering(ServerCall<PutMessage, byte[]> call) {
+    /// The rows that have arrived. A row that was sent twice counts twice.
+    long rows() {
+        return rows.sum();
+    }
+
+    private ServerCall.Listener<PutMessage> answering(ServerCall<PutMessage, byte[]> call) {
         call.sendHeaders(new Metadata());
         call.request(1);
         return new ServerCall.Listener<>() {
@@ -67,6 +77,7 @@ final class AnsweringEndpoint implements AutoCloseable {
                     // Only record batches have metadata.
                     if (message instanceof FlightMessage flight && flight.appMetadata().length > 0) {
                         BatchMetadata metadata = BatchMetadata.parse(flight.appMetadata());
+                        rows.add(metadata.rows());
                         call.sendMessage(metadata.id().toString().getBytes(UTF_8));
                     }
                 } catch (IOException | MalformedBatchException e) {

@@ -44,7 +44,8 @@ import picocli.CommandLine.Spec;
             BenchCommand.Decode.class,
             BenchCommand.Pipeline.class,
             BenchCommand.Tenants.class,
-            BenchCommand.Kafka.class
+            BenchCommand.Kafka.class,
+            BenchPeersCommand.class
         })
 final class BenchCommand implements Callable<Integer> {
     private static final Logger LOG = Logger.getLogger(BenchCommand.class.getName());
@@ -68,7 +69,7 @@ final class BenchCommand implements Callable<Integer> {
 
     /// One benchmark: its option `--seconds`, and its output.
     @Command(mixinStandardHelpOptions = true)
-    private abstract static class Bench implements Callable<Integer> {
+    abstract static class Bench implements Callable<Integer> {
         @Spec
         private CommandSpec spec;
 
@@ -94,12 +95,16 @@ final class BenchCommand implements Callable<Integer> {
         }
 
         final void print(BenchTable table) {
-            table.print(spec.commandLine().getOut());
+            table.print(out());
+        }
+
+        final PrintWriter out() {
+            return spec.commandLine().getOut();
         }
     }
 
     /// A benchmark that writes to a temporary directory below `--dir`.
-    private abstract static class DiskBench extends Bench {
+    abstract static class DiskBench extends Bench {
         @Option(names = "--dir", paramLabel = "DIR", defaultValue = ".",
                 description = "The benchmark writes to a temporary directory below DIR. Default: the working directory")
         private Path dir;

@@ -65,16 +65,19 @@ final class IdlePreparation implements AutoCloseable {
         } while (machine.getCpuLoad() > MAX_MACHINE_LOAD || ContainerMemory.availableBytes() < MIN_AVAILABLE_BYTES);
     }
 
-    private static void prepare(String script) throws IOException, InterruptedException {
+    /// Runs `openwit prepare`, and returns whether the cache is ready. An interrupt ends the training.
+    static boolean prepare(String script) throws IOException, InterruptedException {
         String self = Long.toString(ProcessHandle.current().pid());
         Process process = new ProcessBuilder("nice", "-n", "19", script, "prepare", "--for", self)
                 .redirectErrorStream(true)
                 .redirectOutput(Redirect.DISCARD)
                 .start();
         try {
-            LOG.info(process.waitFor() == 0
+            boolean isReady = process.waitFor() == 0;
+            LOG.info(isReady
                     ? "the AOT cache is ready for the next start"
                     : "the AOT cache cannot be made: `" + script + " prepare` says why");
+            return isReady;
         } catch (InterruptedException e) {
             // The script removes the files of the training when its JVM has ended.
             process.descendants()

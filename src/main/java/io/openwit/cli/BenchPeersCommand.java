@@ -1,0 +1,124 @@
+package io.openwit.cli;
+
+import io.openwit.bench.BenchDirectory;
+import io.openwit.bench.Contender;
+import io.openwit.bench.LoadShape;
+import io.openwit.bench.PeersBench;
+import io.openwit.bench.PeersPlan;
+import io.openwit.bench.PeersReport;
+import io.openwit.load.LoadOptions.Protocol;
+import io.openwit.model.Signal;
+import io.openwit.process.CommandException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `bench peers`.
+@Command(
+        name = "peers",
+        description = {
+            "Measures OpenWit beside an OpenTelemetry Collector or VictoriaLogs, and prints a table in Markdown.",
+            "The two programs take turns, each in a process of its own on free ports of loopback. OpenWit runs with its"
+                    + " defaults, its embedded Postgres and its AOT cache, which is made first if it is missing."
+                    + " Without a peer, OpenWit is measured alone.",
+            "The CPU time counts until the process has come to rest, and includes Postgres; the memory does not. The"
+                    + " rate counts until the last row has arrived. The command fails if an acknowledged row is"
+                    + " missing. The load shares the machine with the program, and so limits its rate.",
+            "With a Collector it takes about 13 minutes, and up to 8 GiB of the disk."
+        })
+final class BenchPeersCommand extends BenchCommand.DiskBench {
+    @Option(names = "--collector", paramLabel = "PROGRAM",
+            description = "A recent Collector with the OTLP receiver and exporter. It gets a queue in memory, and sends"
+                    + " batches of 4,000 rows over gRPC to a sink that counts them. OpenWit sends to the same sink over"
+                    + " Flight.")
+    private @Nullable Path collector;
+
+    @Option(names = "--victoria-logs", paramLabel = "PROGRAM",
+            description = "VictoriaLogs instead of a Collector. Both programs then store the rows.")
+    private @Nullable Path victoriaLogs;
+
+    @Option(names = "--shapes", paramLabel = "SHAPE", split = ",",
+            description = "Any of: large (1,000 rows a request, 8 connections), cold (large in the first seconds of a"
+                    + " process), gzip (large, compressed), sdk (50 rows, 64 connections), tiny (5 rows, 128"
+                    + " connections), paced (large at 100,000 rows/s; latency counts from when a request was due),"
+                    + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP). Default: all")
+    private List<LoadShape> shapes = List.of(LoadShape.values());
+
+    @Option(names = "--protocol", paramLabel = "http|grpc", defaultValue = "http",
+            description = "The door that gets the load. Default: ${DEFAULT-VALUE}")
+    private String protocol;
+
+    @Option(names = "--signal", paramLabel = "logs|traces|metrics", defaultValue = "logs",
+            description = "The kind of rows. Default: ${DEFAULT-VALUE}")
+    private String signal;
+
+    @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
+            description = "Processes of each program, 1 to " + PeersPlan.MAX_ROUNDS + ". The table has their medians."
+                    + " Default: ${DEFAULT-VALUE}")
+    private int rounds;
+
+    @Option(names = "--warm", paramLabel = "N", defaultValue = "6",
+            description = "Seconds of the same load before each measurement except cold, 0 to "
+                    + PeersPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
+    private int warm;
+
+    @Option(names = "--chart", paramLabel = "FILE", description = "Also draws the CPU time for a row, in SVG.")
+    private @Nullable Path chart;
+
+    BenchPeersCommand() {
+        super(12);
+    }
+
+    @Override
+    void measure(BenchDirectory directory, Duration time) throws CommandException, IOException, InterruptedException {
+        PeersPlan plan = plan(time);
+        if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
+            throw CommandException.usage("--chart " + chart + " cannot be written");
+        }
+        Path script = PeersBench.findScript();
+        progress("making the AOT cache if it is missing");
+        if (!IdlePreparation.prepare(script.toString())) {
+            progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
+        }
+        PeersReport report = new PeersBench(plan, script, directory, this::progress).run();
+        out().print(report.markdown());
+        out().flush();
+        if (chart != null) {
+            Files.writeString(chart, report.chart());
+        }
+    }
+
+    private PeersPlan plan(Duration time) throws CommandException {
+        try {
+            return new PeersPlan(peer(), shapes, Protocol.ofLabel(protocol), Signal.ofLabel(signal), rounds,
+                    Duration.ofSeconds(warm), time);
+        } catch (IllegalArgumentException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private Optional<Contender> peer() throws CommandException {
+        if (collector != null && victoriaLogs != null) {
+            throw CommandException.usage("give either --collector or --victoria-logs");
+        }
+        if (collector != null) {
+            return Optional.of(new Contender.Collector(program("--collector", collector)));
+        }
+        return victoriaLogs == null
+                ? Optional.empty()
+                : Optional.of(new Contender.VictoriaLogs(program("--victoria-logs", victoriaLogs)));
+    }
+
+    private static Path program(String option, Path file) throws CommandException {
+        if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
+            throw CommandException.usage(option + " " + file + " is not an executable file");
+        }
+        return file.toAbsolutePath();
+    }
+}
