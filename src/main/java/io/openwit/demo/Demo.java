@@ -50,7 +50,7 @@ public final class Demo {
     private static final int MAX_ROWS_PER_SECOND = 30_000;
 
     /// For each door. They run the code of the node and of the clients once, and show what the machine can take.
-    private static final int WARM_UP_REQUESTS = 150;
+    private static final int WARM_UP_REQUESTS = 120;
 
     /// The share of the warm-up's rate that the demo sends. The rest is left to the JIT compiler and to storage.
     private static final double SUSTAINED = 0.75;
@@ -205,7 +205,8 @@ public final class Demo {
                 LoadCounts now = runs.stream()
                         .map(each -> each.progress().counts())
                         .reduce(LoadCounts.NONE, LoadCounts::plus);
-                if (isShown) {
+                // The last interval is cut short, so its rate would be too low.
+                if (isShown && !run.finished()) {
                     live(runs.getFirst().progress().elapsed(), now, now.rowsAcknowledged() - before);
                 }
                 before = now.rowsAcknowledged();
