@@ -30,7 +30,7 @@ public final class MetadataComponent {
     private final BatchTables batches;
     private final StartQueries queries;
 
-    /// Begins to start the embedded Postgres, if there is one. Does not wait for any Postgres.
+    /// Does not connect yet. An embedded Postgres starts at its first use, or at [#beginEmbedded].
     static MetadataComponent start(Wiring wiring) throws CommandException {
         long maxBytes = maxBytes(wiring);
         Optional<String> connection = wiring.get(ConfigKeys.POSTGRES);
@@ -109,6 +109,13 @@ public final class MetadataComponent {
     /// Whether this start creates an embedded Postgres, which the start therefore need not ask.
     boolean isNew() {
         return embedded != null && embedded.isNew();
+    }
+
+    /// Begins to start the embedded Postgres, if there is one.
+    void beginEmbedded() {
+        if (embedded != null) {
+            embedded.begin();
+        }
     }
 
     /// Waits until the embedded Postgres runs, if there is one.

@@ -14,12 +14,13 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
-/// its doors meanwhile, if it can tell without Postgres which epochs Postgres knows.
+/// its doors first, if it can tell without Postgres which epochs Postgres knows.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 
@@ -27,7 +28,16 @@ final class MetadataStart {
     private final Path directory;
     private final EpochNote note;
     private final boolean isNew;
-    private final CompletableFuture<MetadataDatabase> database;
+    private final AtomicBoolean hasBegun = new AtomicBoolean();
+
+    /// A thread that needs the database before [#begin] begins the start itself, instead of waiting for ever.
+    private final CompletableFuture<MetadataDatabase> database = new CompletableFuture<>() {
+        @Override
+        public MetadataDatabase get() throws InterruptedException, ExecutionException {
+            begin();
+            return super.get();
+        }
+    };
 
     // Both are set before `database` is complete.
     private volatile @Nullable EmbeddedPostgresServer server;
@@ -38,8 +48,14 @@ final class MetadataStart {
         directory = wiring.directory().resolve("postgres");
         note = new EpochNote(new FileDisk(), directory, Release.version(), wiring.get(ConfigKeys.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
-        database = CompletableFuture.supplyAsync(
-                this::start, task -> Thread.ofPlatform().name("metadata-start").daemon(true).start(task));
+    }
+
+    /// Called when the doors are open, because Postgres competes with them for the processor. May be called again.
+    void begin() {
+        if (hasBegun.compareAndSet(false, true)) {
+            var _ = database.completeAsync(
+                    this::start, task -> Thread.ofPlatform().name("metadata-start").daemon(true).start(task));
+        }
     }
 
     private MetadataDatabase start() {
@@ -106,6 +122,9 @@ final class MetadataStart {
 
     /// Waits for the end of the start, so that no server is left behind.
     void stop() throws IOException {
+        if (hasBegun.compareAndSet(false, true)) {
+            database.complete(MetadataDatabase.absent("the node has stopped"));
+        }
         try {
             database.join().close();
         } finally {

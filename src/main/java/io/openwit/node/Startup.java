@@ -99,6 +99,7 @@ final class Startup {
                 startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, refused);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
+        metadata.beginEmbedded();
         replacePredecessor(cluster, ingest);
         if (cluster.canLead()) {
             startControl(cluster);
