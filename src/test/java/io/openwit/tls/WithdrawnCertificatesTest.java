@@ -46,7 +46,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A gRPC server, the HTTP door and the Jetty of the admin port, and clients whose certificates become invalid after their first handshake.
+/// A gRPC server, the HTTP door and the Jetty of the admin port, and clients whose certificates become
+/// invalid after their first handshake.
 class WithdrawnCertificatesTest {
     private static final Duration LIFE = Duration.ofHours(1);
 
