@@ -115,7 +115,7 @@ public final class Decimals {
             boolean isNearerAbove = rest > 2 || (rest == 2 && (below & 1) != 0);
             digits = isNearerAbove || 4 * below < least ? below + 1 : below;
         }
-        withPoint(negative, digits, places, text);
+        withPoint(negative, (long) size, digits, places, text);
     }
 
     /// The product of `value` and 10^`places`, divided by 2^`shift`. Its lowest bit is set if there is a remainder.
@@ -129,29 +129,30 @@ public final class Decimals {
 
     /// Writes `digits` / 10^`places` without trailing zeros.
     ///
+    /// @param whole the part before the point; 0 if there are more than 16 places
     /// @param digits no multiple of 10^`places`
-    private static void withPoint(boolean negative, long digits, int places, Bytes text) {
+    /// @param places 9 to 19
+    private static void withPoint(boolean negative, long whole, long digits, int places, Bytes text) {
         if (negative) {
             text.put((byte) '-');
         }
-        int from = text.size();
-        putNatural(digits, text);
-        int count = text.size() - from;
-        int before = count - places;
-        // Makes room for the point, or for `0.` and the zeros after it.
-        int gap = before > 0 ? 1 : 2 - before;
-        int moved = Math.min(places, count);
-        int end = text.room(gap) + gap;
-        byte[] bytes = text.array();
-        System.arraycopy(bytes, end - gap - moved, bytes, end - moved, moved);
-        for (int i = end - gap - moved; i < end - moved; i++) {
-            bytes[i] = '0';
+        putNatural(whole, text);
+        text.put((byte) '.');
+        long fraction = digits - ((whole * POWERS_OF_FIVE[places]) << places);
+        long upper = fraction / WORD;
+        if (places > 2 * WORD_DIGITS) {
+            putDigits(upper / WORD, places - 2 * WORD_DIGITS, text);
         }
-        bytes[end - places - 1] = '.';
-        while (bytes[end - 1] == '0') {
-            end--;
+        putDigits(upper % WORD, Math.min(places - WORD_DIGITS, WORD_DIGITS), text);
+        putDigits(fraction - upper * WORD, WORD_DIGITS, text);
+        while (text.array()[text.size() - 1] == '0') {
+            text.truncate(text.size() - 1);
         }
-        text.truncate(end);
+    }
+
+    /// Writes a number with leading zeros, in 1 to 8 digits.
+    private static void putDigits(long value, int count, Bytes text) {
+        text.putWord((digits((int) value) | ZEROS) >>> 8 * (WORD_DIGITS - count), count);
     }
 
     private void plain(boolean negative, long millionths, Bytes text) {
