@@ -58,8 +58,11 @@ public final class Gateway implements AutoCloseable {
     /// Most requests that wait for one worker. If the queue is full, the request is throttled.
     static final int MAX_QUEUE = 1 << 16;
 
-    /// A worker with this many bytes of waiting requests has a backlog. It reads them in less than a millisecond.
-    private static final int BACKLOG_BYTES = 256 << 10;
+    /// A worker with this many bytes of waiting requests has a backlog. It reads them in a few milliseconds.
+    private static final int BACKLOG_BYTES = 1 << 20;
+
+    /// A request of this size gains more from a worker that is free than from a batch that it shares.
+    private static final int LARGE_BYTES = 256 << 10;
 
     /// A client with too many connections may try again after this time.
     private static final long CONNECTION_WAIT_NANOS = 700_000_000L;
@@ -324,12 +327,12 @@ public final class Gateway implements AutoCloseable {
         workers.forEach(Worker::hurry);
     }
 
-    /// Chooses the same worker for all requests of a tenant and signal, so that they share batches. If that worker has
-    /// a backlog, chooses workers in turn, but takes the next one if it has less to do.
+    /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large
+    /// requests, and if that worker has a backlog, chooses workers in turn, but takes the next one if it has less to do.
     private Worker pickWorker(ExportRequest request) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
         Worker usual = workers.get(Math.floorMod(stream, workers.size()));
-        if (usual.waitingBytes() < BACKLOG_BYTES) {
+        if (request.body().length() < LARGE_BYTES && usual.waitingBytes() < BACKLOG_BYTES) {
             return usual;
         }
         int turn = Math.floorMod(nextWorker.getAndIncrement(), workers.size());

@@ -122,7 +122,12 @@ final class Reading implements PartTarget {
 
     /// Whether each batch with rows of the request fits in a message.
     boolean fits() {
-        return parts.stream().allMatch(part -> part.batch.columns().messageBytes() <= Columns.MAX_MESSAGE_BYTES);
+        for (OpenPart part : parts) {
+            if (part.batch.columns().messageBytes() > Columns.MAX_MESSAGE_BYTES) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// Whether a batch with a single row is too large for a message. Then smaller pieces do not help.
@@ -165,14 +170,18 @@ final class Reading implements PartTarget {
     ///
     /// @param times how well the times of the rows identify the request
     void finish(RequestTimes.Precision times) {
-        List<OpenPart> filled = parts.stream().filter(part -> part.rows() > 0).toList();
+        List<OpenPart> filled = new ArrayList<>(parts.size());
+        int rows = 0;
         for (OpenPart part : parts) {
             if (part.rows() == 0) {
                 part.batch.columns().abandonPart();
+            } else {
+                filled.add(part);
+                rows += part.rows();
             }
         }
         if (!filled.isEmpty()) {
-            keep(filled, times);
+            keep(filled, rows, times);
         }
         for (OpenPart part : parts) {
             if (part.piece == 0) {
@@ -183,8 +192,8 @@ final class Reading implements PartTarget {
         open.closeSurplus();
     }
 
-    private void keep(List<OpenPart> filled, RequestTimes.Precision times) {
-        ordinals.open(filled.stream().mapToInt(OpenPart::rows).sum());
+    private void keep(List<OpenPart> filled, int allRows, RequestTimes.Precision times) {
+        ordinals.open(allRows);
         filled.forEach(part -> part.batch.columns().closePart(ordinals));
         ordinals.close();
         keepSections(filled, times);
@@ -200,11 +209,17 @@ final class Reading implements PartTarget {
 
     private void keepSections(List<OpenPart> filled, RequestTimes.Precision times) {
         RequestName given = pending.request().name();
-        boolean needsName = given != null || !filled.stream().allMatch(part -> part.batch.columns().partMatchesAlone());
+        boolean needsName = given != null;
+        List<Section> wholes = new ArrayList<>(filled.size());
+        for (OpenPart part : filled) {
+            needsName |= !part.batch.columns().partMatchesAlone();
+            wholes.add(part.whole());
+        }
         // Rows that are recognised one by one need no entry for each resource in the window of requests.
         boolean byResource = hasSections() && needsName;
-        List<Section> kept = byResource ? sections.all() : filled.stream().map(OpenPart::whole).toList();
-        List<SectionContent> contents = kept.stream().map(Section::content).toList();
+        List<Section> kept = byResource ? sections.all() : wholes;
+        List<SectionContent> contents = new ArrayList<>(kept.size());
+        kept.forEach(section -> contents.add(section.content()));
         RequestName name = needsName ? pending.identity().name(given, contents, byResource, times) : RequestName.NONE;
         if (given != null && pending.request().record() != null) {
             // Another gateway may split the record into other pieces.
