@@ -55,8 +55,9 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// New batches that are read at once. Reading ahead in small pieces would read each part of the WAL many times.
     private static final int MAX_AHEAD = 256;
 
-    /// Fewer unread bytes are no flood. They are sent in WAL order, which reads each batch only once.
-    private static final long FLOOD_BYTES = 2 << 20;
+    /// Fewer unread bytes are no flood. While the endpoint takes them without delay, they are sent in WAL order, which
+    /// reads each batch only once.
+    private static final long FLOOD_BYTES = 8 << 20;
 
     private static final int BATCHES_PER_COMMIT = 1_000;
     private static final long COMMIT_NANOS = 200_000_000L;
@@ -279,13 +280,14 @@ public final class Handoff implements Stepper, AutoCloseable {
             if (lane.taking() == null && lane.mayOpen(now)) {
                 lanes.open(lane, now);
             }
-            BatchStream stream = lanes.haveRoom(next.bytes()) ? lane.taking() : null;
+            boolean hasRoom = lanes.haveRoom(next.bytes());
+            BatchStream stream = hasRoom ? lane.taking() : null;
             if (stream != null) {
                 outbox.sent();
                 pace.worked(now);
                 lanes.send(stream, next.delivery(), next.messages(), next.bytes(), now);
                 owedAhead = Math.min(MAX_AHEAD, owedAhead + AHEAD_PER_BATCH);
-                if (owedAhead >= MAX_AHEAD && follower.unreadBytes() > FLOOD_BYTES) {
+                if (owedAhead >= MAX_AHEAD && isFlooded()) {
                     owedAhead = 0;
                     outbox.lookAhead(MAX_AHEAD, now);
                 }
@@ -293,7 +295,10 @@ public final class Handoff implements Stepper, AutoCloseable {
                 outbox.putBack();
             } else {
                 lanes.askForAnswers(lane, now);
-                outbox.lookAhead(MAX_AHEAD, now);
+                // A stream is often not ready for a moment, while gRPC writes its buffer to the socket.
+                if (!hasRoom || isFlooded() || now - next.sinceNanos() >= LOOK_NANOS) {
+                    outbox.lookAhead(MAX_AHEAD, now);
+                }
                 return worked;
             }
             worked = true;
@@ -303,6 +308,10 @@ public final class Handoff implements Stepper, AutoCloseable {
         }
         boolean passedOver = outbox.takePassedOver();
         return worked || passedOver;
+    }
+
+    private boolean isFlooded() {
+        return follower.unreadBytes() > FLOOD_BYTES;
     }
 
     private boolean serveRequests(long now) throws IOException {
