@@ -171,7 +171,8 @@ public final class Demo {
     ///
     /// @param amount sets how much each door gets
     /// @param isShown whether the progress is printed
-    private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown) throws InterruptedException {
+    private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown)
+            throws InterruptedException {
         SecureRandom random = new SecureRandom();
         Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
         targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));

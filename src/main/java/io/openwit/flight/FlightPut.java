@@ -73,7 +73,8 @@ public final class FlightPut {
             try {
                 // `readAllBytes` would allocate 16 KiB for each answer.
                 byte[] bytes =
-                        message instanceof KnownLength ? message.readNBytes(message.available()) : message.readAllBytes();
+                        message instanceof KnownLength ? message.readNBytes(message.available())
+                                : message.readAllBytes();
                 CodedInputStream in = CodedInputStream.newInstance(bytes);
                 for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                     if (tag == APP_METADATA_TAG) {

@@ -33,7 +33,8 @@ final class Codecs {
 
     /// gRPC calls [#decompress] when the message has arrived completely, on the thread that reads it.
     private record Decompression(String name, Compression compression, int maxMessageBytes, BufferPool arrays)
-            implements Decompressor {
+            implements
+                Decompressor {
         @Override
         public String getMessageEncoding() {
             return name;
