@@ -12,6 +12,7 @@ import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
@@ -20,6 +21,9 @@ import java.util.function.Consumer;
 public final class PipelineBench implements AutoCloseable {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int CONNECTIONS = 8;
+
+    /// It reads the rows of all tenants.
+    private static final String QUERY = "select service_name, count(*) from logs where severity >= 17 group by 1";
 
     private final BenchDirectory directory;
     private final WholeNode node;
@@ -75,9 +79,20 @@ public final class PipelineBench implements AutoCloseable {
     /// Measures what the node sustains. Call [#run] before, which starts the node and warms it up.
     ///
     /// @param length of the measurement
-    public BenchTable sustain(Duration length, SteadyLoad steady) throws IOException, InterruptedException {
+    /// @param queryInterval from one query to the next; empty for no queries
+    public BenchTable sustain(Duration length, SteadyLoad steady, Optional<Duration> queryInterval)
+            throws IOException, InterruptedException {
         progress.accept("load for " + length.toSeconds() + " s, with storage");
-        return new SustainedBench(node, directory, length, steady).run();
+        SustainedBench bench = new SustainedBench(node, directory, length, steady);
+        if (queryInterval.isEmpty()) {
+            return bench.run();
+        }
+        String admin = "http://" + node.runtime().doors().get("admin");
+        try (RepeatedQuery queries = RepeatedQuery.start(admin, QUERY, queryInterval.get())) {
+            BenchTable table = bench.run();
+            queries.addTo(table);
+            return table;
+        }
     }
 
     private LoadReport load(Protocol protocol) throws InterruptedException {

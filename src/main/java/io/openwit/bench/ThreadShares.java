@@ -21,7 +21,7 @@ final class ThreadShares {
         /// DuckDB's own threads have the name of the process.
         STORAGE("storage", "storage-", "java"),
 
-        /// Requests that wait for their answer, deliveries, and the streams that storage receives.
+        /// Deliveries of batches, and the streams that storage receives.
         VIRTUAL_THREADS("virtual threads of all parts", "ForkJoinPool-"),
         JVM("compiler and garbage collector", "C1 ", "C2 ", "G1 ", "GC ", "VM ");
 

@@ -21,6 +21,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -216,6 +217,11 @@ final class BenchCommand implements Callable<Integer> {
                         + " second of its tenant. Default: ${DEFAULT-VALUE}")
         private int tenants;
 
+        @Option(names = "--query-every", paramLabel = "SECONDS", defaultValue = "0",
+                description = "Counts the errors of all tenants in SQL at this interval during the second part."
+                        + " Default: 0, no queries")
+        private int querySeconds;
+
         @Option(names = "--set", paramLabel = "KEY=VALUE",
                 description = "Sets a configuration key of the node. Can be given several times.")
         private List<String> sets = List.of();
@@ -235,10 +241,15 @@ final class BenchCommand implements Callable<Integer> {
             } catch (IllegalArgumentException e) {
                 throw CommandException.usage(String.valueOf(e.getMessage()), e);
             }
+            if (querySeconds < 0) {
+                throw CommandException.usage("--query-every must be 0 or more, not " + querySeconds);
+            }
+            Optional<Duration> queryInterval =
+                    querySeconds == 0 ? Optional.empty() : Optional.of(Duration.ofSeconds(querySeconds));
             try (PipelineBench bench = new PipelineBench(directory, sets, time, this::progress)) {
                 print(bench.run());
                 if (!sustained.isZero()) {
-                    print(bench.sustain(sustained, steady));
+                    print(bench.sustain(sustained, steady, queryInterval));
                 }
             }
         }

@@ -19,12 +19,13 @@ class BenchTest {
 
         Ended bench = Ended.process(
                 directory, "bench", "pipeline", "--seconds", "1", "--sustain", "4s", "--rate", "max", "--dir",
-                data.toString(), "--set", "storage_node.parquet.flush_rows=2000");
+                data.toString(), "--set", "storage_node.parquet.flush_rows=2000", "--query-every", "2");
 
         assertThat(bench.code()).as(bench.errors()).isZero();
         assertThat(bench.out())
                 .contains("OTLP/HTTP", "OTLP/gRPC", "time until storage and archive caught up")
-                .contains("written to Parquet files", "CPU of node and load", "storage writes per byte of OTLP");
+                .contains("written to Parquet files", "CPU of node and load", "storage writes per byte of OTLP")
+                .containsPattern("p50, longest +[0-9,]+ ms");
         Matcher backlog = BACKLOG.matcher(bench.out());
         assertThat(backlog.find()).as(bench.out()).isTrue();
         assertThat(Long.parseLong(backlog.group(1).replace(",", "")))
