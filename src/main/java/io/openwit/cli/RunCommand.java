@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         name = "run",
         description = {
             "Runs a node. Prints one line when its doors are open: ready grpc=HOST:PORT http=… bulk=… flight=… admin=…",
-            "SIGTERM stops it in order, with exit code 0."
+            "SIGTERM stops it in order, with exit code 0, or 143 in the first moments of its JVM."
         },
         mixinStandardHelpOptions = true)
 public final class RunCommand implements Callable<Integer> {
@@ -112,7 +112,7 @@ public final class RunCommand implements Callable<Integer> {
         return MemoryPlan.heapFlag(read(Optional.ofNullable(file).filter(Files::isRegularFile)));
     }
 
-    private void restartIfThePlanNeedsAnotherHeap() throws CommandException {
+    private void restartIfThePlanNeedsAnotherHeap() throws CommandException, InterruptedException {
         try {
             HeapRestart.ensure(plannedHeap());
         } catch (ConfigException e) {

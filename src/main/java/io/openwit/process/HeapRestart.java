@@ -2,6 +2,7 @@ package io.openwit.process;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +29,14 @@ public final class HeapRestart {
     /// Follows the `-Xmx` flag that it marks.
     static final String MARK = "-D" + PROPERTY + "=provisional";
 
+    /// SIGHUP, SIGINT and SIGTERM, and two of their dispositions. Source: signal(2), signal(7).
+    private static final List<Integer> STOP_SIGNALS = List.of(1, 2, 15);
+    private static final long SIG_DFL = 0;
+    private static final long SIG_IGN = 1;
+
+    /// Within this time, a signal that the JVM has caught begins its shutdown.
+    private static final Duration CAUGHT_SIGNAL_TIME = Duration.ofMillis(100);
+
     private HeapRestart() {}
 
     public static boolean isProvisional() {
@@ -37,7 +47,7 @@ public final class HeapRestart {
     ///
     /// @param heapFlag such as `-Xmx896m`
     /// @throws CommandException the JVM cannot be started again
-    public static void ensure(String heapFlag) throws CommandException {
+    public static void ensure(String heapFlag) throws CommandException, InterruptedException {
         String advice = "the JVM cannot start again with the planned heap: set OPENWIT_JAVA_OPTS=" + heapFlag;
         try {
             // This charset keeps each byte of the arguments as it is.
@@ -47,6 +57,7 @@ public final class HeapRestart {
             if (changed.isEmpty()) {
                 return;
             }
+            leaveSignalsToTheSystem();
             execute(changed.get());
         } catch (IOException e) {
             throw CommandException.failed(advice, e);
@@ -63,6 +74,30 @@ public final class HeapRestart {
         changed.remove(mark);
         changed.set(mark - 1, heapFlag);
         return Optional.of(changed);
+    }
+
+    /// The JVM handles a signal on threads of its own, which `execv` would end before they end the process.
+    @SuppressWarnings("restricted")
+    private static void leaveSignalsToTheSystem() throws IOException, InterruptedException {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle signal = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
+        try {
+            for (int number : STOP_SIGNALS) {
+                if ((long) signal.invokeExact(number, SIG_DFL) == SIG_IGN) {
+                    long _ = (long) signal.invokeExact(number, SIG_IGN);
+                }
+            }
+        } catch (Throwable e) {
+            throw new IOException("signal cannot be called", e);
+        }
+        Thread.sleep(CAUGHT_SIGNAL_TIME);
+        try {
+            Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+        } catch (IllegalStateException _) {
+            // The JVM is shutting down, and ends this thread.
+            Thread.currentThread().join();
+        }
     }
 
     /// Never returns normally.

@@ -29,7 +29,7 @@ class HeapRestartTest {
     static final class Planner {
         private Planner() {}
 
-        static void main(String[] arguments) throws CommandException {
+        static void main(String[] arguments) throws CommandException, InterruptedException {
             if (HeapRestart.isProvisional()) {
                 HeapRestart.ensure("-Xmx96m");
             }
