@@ -9,6 +9,8 @@ import io.openwit.parquet.ParquetWriter;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.ParquetFile;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
@@ -17,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +37,9 @@ import org.duckdb.DuckDBConnection;
 /// It has no rows of its own. After an internal error it is discarded and a new one is opened. Thread-safe.
 final class Engine implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Engine.class.getName());
+
+    /// Most library files of other processes that a start leaves in the temporary directory.
+    private static final int MAX_UNPACKED_LIBRARIES = 8;
 
     /// The schema with an empty table for each signal. Queries cannot access it, because [SqlGuard] rejects qualified
     /// names.
@@ -64,6 +70,7 @@ final class Engine implements AutoCloseable {
         settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
         settings.setProperty("autoinstall_known_extensions", "false");
         settings.setProperty("autoload_known_extensions", "false");
+        removeAbandonedLibraries();
         DuckDBConnection root = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
         removeUnpackedLibrary();
         try {
@@ -102,6 +109,22 @@ final class Engine implements AutoCloseable {
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "the unpacked library stays until the process ends: {0}", e.getMessage());
+        }
+    }
+
+    /// Deletes the library files of processes that were killed while the driver unpacked or loaded them.
+    private static void removeAbandonedLibraries() {
+        Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+        try (DirectoryStream<Path> libraries = Files.newDirectoryStream(temporary, "libduckdb_java*.so")) {
+            List<Path> found = new ArrayList<>();
+            libraries.forEach(found::add);
+            found.sort(Comparator.comparingLong(library -> library.toFile().lastModified()));
+            // The newest ones may belong to processes that are starting.
+            for (Path library : found.subList(0, Math.max(0, found.size() - MAX_UNPACKED_LIBRARIES))) {
+                Files.deleteIfExists(library);
+            }
+        } catch (IOException | DirectoryIteratorException e) {
+            LOG.log(Level.FINE, "unpacked libraries of other processes stay: {0}", e.getMessage());
         }
     }
 
