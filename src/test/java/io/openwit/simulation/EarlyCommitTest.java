@@ -6,6 +6,7 @@ import io.openwit.source.kafka.CommitRun;
 import java.io.IOException;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +29,13 @@ class EarlyCommitTest {
     @Test
     void anEarlyCommitIsSeen() throws ReflectiveOperationException {
         ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.Offsets");
-        ClassLoader loader = MutantLoader.changing("source.kafka.Offsets", "next",
-                MutantLoader.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long).lreturn()));
+        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.Progress");
+        ClassDesc bits = ClassDesc.of("java.util.BitSet");
+        ClassLoader loader = MutantLoader.changing("source.kafka.Offsets", "progress",
+                MutantLoader.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)
+                        .new_(bits).dup().invokespecial(bits, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
+                        .invokestatic(progress, "of", MethodTypeDesc.of(progress, ConstantDescs.CD_long, bits))
+                        .areturn()));
 
         Object violation = loader.loadClass(CommitRun.class.getName())
                 .getMethod("violation", Path.class, long.class)
