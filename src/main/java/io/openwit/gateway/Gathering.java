@@ -27,10 +27,6 @@ final class Gathering {
     /// The longest wait is this fraction of the batch timeout.
     private static final int TIMEOUT_SHARE = 20;
 
-    /// A batch that expects fewer requests than this waits shorter in proportion, because it gains little, and one slow
-    /// client would set the pace of a fast one.
-    static final int CROWD = 10;
-
     private final long longestWaitNanos;
 
     /// The oldest one is first.
@@ -53,8 +49,7 @@ final class Gathering {
         LastBatch last = lastBatches.get(batch.key());
         if (last != null) {
             int overlapping = last.answer.isDone() ? 0 : batch.parts().size();
-            int requests = last.requests + overlapping;
-            batch.expect(requests, last.sealedNanos + longestWaitNanos * Math.min(requests, CROWD) / CROWD);
+            batch.expect(last.requests + overlapping, last.sealedNanos + longestWaitNanos);
         }
     }
 

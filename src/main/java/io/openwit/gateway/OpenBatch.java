@@ -90,10 +90,8 @@ final class OpenBatch {
 
     /// Lets the batch wait until it has at least this many requests, or until a moment of the monotonic clock.
     void expect(int requests, long untilNanos) {
-        if (requests > expectedRequests) {
-            expectedRequests = requests;
-            expectedUntilNanos = untilNanos;
-        }
+        expectedRequests = Math.max(expectedRequests, requests);
+        expectedUntilNanos = untilNanos;
     }
 
     /// Until when the batch waits for requests that it expects; a past moment if it has them all.

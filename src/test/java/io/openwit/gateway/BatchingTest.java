@@ -210,22 +210,6 @@ class BatchingTest {
     }
 
     @Test
-    void aClientWaitsOnlyBrieflyForASingleOtherOne() {
-        List<Call> both = List.of(at.send(LogsRequest.of(1)), at.send(LogsRequest.of(1)));
-        at.run();
-        at.node().next().accept();
-        both.forEach(Call::outcome);
-        at.send(LogsRequest.of(1));
-        at.run();
-        assertThat(at.nothingMoreWasSealed()).isTrue();
-
-        at.clocks.advance(LONGEST_WAIT.dividedBy(5));
-        at.run();
-
-        at.node().next().accept();
-    }
-
-    @Test
     void aClientThatIsLeftAloneWaitsOnlyOnce() {
         at.sealCrowd(ACME);
         Call waited = at.send(LogsRequest.of(1));

@@ -40,7 +40,7 @@ public final class GatewayFixture implements AutoCloseable {
     public static final Duration TIMEOUT = Duration.ofMillis(200);
     static final Duration LONGEST_WAIT = Gathering.longestWait(TIMEOUT);
 
-    static final int CROWD = Gathering.CROWD;
+    static final int CROWD = 6;
 
     public final FakeClocks clocks = new FakeClocks();
     public final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
