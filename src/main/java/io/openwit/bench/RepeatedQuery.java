@@ -59,7 +59,7 @@ final class RepeatedQuery implements AutoCloseable {
                     "  p50, longest",
                     format("%,.0f ms, %,.0f ms", times.get(times.size() / 2) / 1e6, times.getLast() / 1e6));
         } catch (ExecutionException e) {
-            table.add("a query failed", String.valueOf(e.getCause().getMessage()));
+            table.add("a query failed", String.valueOf(e.getMessage()));
         }
     }
 
