@@ -164,14 +164,12 @@ final class Worker implements Stepper {
             readBytes += bytes;
             waitingBytes.addAndGet(-bytes);
             read++;
+            // Before the batch closes, so that a client which has its answer finds its attributes counted.
+            reader.publishCounts();
             // Closed at once, a batch is still in the processor's cache, and the next one gets the same columns.
             closeDue(true);
         }
-        if (read == 0) {
-            return closeDue(false);
-        }
-        reader.publishCounts();
-        return true;
+        return read > 0 || closeDue(false);
     }
 
     private boolean closeDue(boolean grown) {

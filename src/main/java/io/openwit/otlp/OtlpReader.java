@@ -114,8 +114,7 @@ public final class OtlpReader {
         row.judge.accept();
     }
 
-    /// Adds what was counted to the counters of the tenants. It costs as much as reading a row, so it is done once for
-    /// several requests.
+    /// Adds what was counted to the counters of the tenants. It costs as much as reading a row.
     public void publish() {
         row.judge.publish();
     }
