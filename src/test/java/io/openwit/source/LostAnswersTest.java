@@ -33,6 +33,8 @@ import okhttp3.RequestBody;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Clients disconnect before they get their answer, and send the same log record again. Its time is a whole
 /// millisecond, so only the server can distinguish a retry from a new event.
@@ -135,19 +137,60 @@ class LostAnswersTest {
         comeAgain();
     }
 
-    @Test
-    void anHttpConnectionThatIsCut() throws Exception {
-        try (Socket socket = new Socket("127.0.0.1", http.port())) {
-            socket.getOutputStream()
-                    .write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + DoorFixture.TOKEN
-                            + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + LOG.getSerializedSize()
-                            + "\r\n\r\n")
-                            .getBytes(US_ASCII));
-            LOG.writeTo(socket.getOutputStream());
+    private Socket post(String headers) throws IOException {
+        Socket socket = new Socket("127.0.0.1", http.port());
+        socket.setSoTimeout(30_000);
+        socket.getOutputStream()
+                .write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + DoorFixture.TOKEN
+                        + "\r\nContent-Type: application/x-protobuf\r\nContent-Length: " + LOG.getSerializedSize()
+                        + "\r\n" + headers + "\r\n")
+                        .getBytes(US_ASCII));
+        LOG.writeTo(socket.getOutputStream());
+        return socket;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anHttpConnectionThatIsCut(boolean isReset) throws Exception {
+        try (Socket socket = post("")) {
+            socket.setSoLinger(isReset, 0);
             await().until(() -> !behind.batches.isEmpty());
         }
 
         comeAgain();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "Connection: close\r\n"})
+    void anHttpClientThatClosesOnlyItsSendingSideSendsNewEvents(String headers) throws Exception {
+        try (Socket first = post(headers); Socket second = post(headers)) {
+            first.shutdownOutput();
+            second.shutdownOutput();
+            await().until(() -> !behind.batches.isEmpty());
+            disk.countDown();
+
+            for (Socket socket : List.of(first, second)) {
+                assertThat(new String(socket.getInputStream().readAllBytes(), US_ASCII))
+                        .startsWith("HTTP/1.1 200 OK\r\n")
+                        .endsWith("\r\n\r\n");
+            }
+        }
+
+        assertThat(behind.parts()).isEqualTo(2);
+        assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
+    }
+
+    @Test
+    void anHttpClientThatHasReadOnlyTheStatusHasItsAnswer() throws Exception {
+        try (Socket socket = post("")) {
+            socket.shutdownOutput();
+            assertThat(socket.getInputStream().readNBytes(9)).asString(US_ASCII).isEqualTo("HTTP/1.1 ");
+            disk.countDown();
+            assertThat(socket.getInputStream().readNBytes(3)).asString(US_ASCII).isEqualTo("200");
+        }
+        http.close(Duration.ofSeconds(30));
+
+        assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
     }
 
     @Test

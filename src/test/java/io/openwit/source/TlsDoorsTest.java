@@ -149,8 +149,9 @@ class TlsDoorsTest {
         }
     }
 
-    @Test
-    void aClientThatWaitsIsNotTakenForGone() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClientThatWaitsIsNotTakenForGone(boolean closesItsSide) throws Exception {
         behind.node = batch -> {
             try {
                 Thread.sleep(300);
@@ -160,6 +161,10 @@ class TlsDoorsTest {
             return new Accepted(batch.header().rows(), 0, 0, "");
         };
         try (SSLSocket socket = post("TLSv1.3")) {
+            if (closesItsSide) {
+                await().until(() -> !behind.batches.isEmpty());
+                socket.shutdownOutput();
+            }
             byte[] answer = socket.getInputStream().readNBytes(12);
 
             assertThat(new String(answer, US_ASCII)).isEqualTo("HTTP/1.1 200");

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Encodes answers in HTTP/1.1. The usual answer and the date are encoded once a second. Only one event loop uses it.
 final class AnswerBytes {
+    /// Every answer begins with this.
+    static final String START = "HTTP/1.1 ";
+
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(ISO_8859_1);
     private static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -61,7 +64,7 @@ final class AnswerBytes {
     }
 
     private static byte[] head(HttpAnswer answer, String date, String connection) {
-        StringBuilder head = new StringBuilder("HTTP/1.1 ").append(answer.status()).append("\r\n");
+        StringBuilder head = new StringBuilder(START).append(answer.status()).append("\r\n");
         answer.forEachHeader(date, (name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
         if (!connection.isEmpty()) {
             head.append("Connection: ").append(connection).append("\r\n");

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It serves one request at a time, and reads the next when the answer has been written. While a request waits for its
 /// outcome, the connection is still read until the first bytes of another request arrive. So a client that leaves is
-/// noticed at once, although the first write to a closed connection would succeed.
+/// noticed before it retries: by its reset, or by a [ClosureProbe].
 final class Http1Connection extends ChannelInboundHandlerAdapter implements ClientConnection.Protocol {
     /// Bytes of one read of a chunked body. They may include pipelined requests, which are kept.
     private static final int CHUNKED_READ_BYTES = 16 << 10;
@@ -221,15 +221,17 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
         }
     }
 
-    /// The client has closed its side, and all its complete requests have been read. It counts as gone, but the last
-    /// answer is still sent.
+    /// The client has closed its side, and all its complete requests have been read. It may still wait for the last
+    /// answer, and then its next equal request is a new event.
     private void endInput() {
         Exchange current = exchange;
         if (current == null || current.isWritten) {
             client.close();
-        } else {
-            current.isLast |= !current.hasEnded();
+        } else if (!current.hasEnded()) {
+            current.isLast = true;
             current.clientGone();
+        } else if (!current.isAnswered() && current.probe == null) {
+            current.probe = ClosureProbe.start(channel, current::writeFailed);
         }
     }
 
@@ -273,6 +275,9 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
 
         private boolean isWritten;
 
+        /// Null unless the client has closed its side before the answer.
+        private @Nullable ClosureProbe probe;
+
         private Exchange(HttpRequest request, RequestHead head) {
             super(client);
             isHttp10 = request.protocolVersion().minorVersion() == 0;
@@ -294,7 +299,8 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
             // A client that has not got `100 Continue` may send its body or its next request.
             isLast |= answer.closes() || awaitsContinue || client.loop().exports().isClosing();
             String connection = isLast ? "close" : isHttp10 ? "keep-alive" : "";
-            ChannelFuture write = channel.writeAndFlush(client.loop().answers().of(answer, connection, hasAnswerBody));
+            ByteBuf bytes = client.loop().answers().of(answer, connection, hasAnswerBody);
+            ChannelFuture write = channel.writeAndFlush(probe == null ? bytes : probe.rest(bytes));
             if (write.isDone()) {
                 written(write.isSuccess());
             } else {
@@ -307,9 +313,13 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
                 isWritten = true;
                 goOn(this);
             } else {
-                clientGone();
-                cut();
+                writeFailed();
             }
+        }
+
+        private void writeFailed() {
+            clientGone();
+            cut();
         }
 
         @Override

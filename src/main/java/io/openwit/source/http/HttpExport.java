@@ -133,7 +133,7 @@ final class HttpExport {
         finish(door.refusals.unavailable("timeout", "the body did not arrive in time", json).closing());
     }
 
-    /// The client sends nothing more, and may not read the answer. The gateway hears of that at once, because the
+    /// The client cannot complete its request, or get the answer. The gateway hears of that at once, because the
     /// client may retry at once. May be called at any time.
     void clientGone() {
         hasClientGone = true;
