@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ class ScriptTest {
             for word; do
                 case $word in
                     -XX:AOTConfiguration=*) [ -n "${FAIL:-}" ] || : >"$(dirname "${word#*=}")/trained"; echo noise ;;
-                    -XX:AOTCache=*/training/*) : >"${word#*=}" ;;
+                    -XX:AOTCache=*/training/*) echo classes >"${word#*=}" ;;
                     --print-heap) echo -Xmx896m ;;
                 esac
             done
@@ -32,6 +33,7 @@ class ScriptTest {
 
     private final Map<String, String> environment = new HashMap<>();
     private Path home;
+    private String script = "bin/openwit";
 
     @BeforeEach
     void install() throws IOException {
@@ -105,6 +107,42 @@ class ScriptTest {
         assertThat(run("prepare").errors()).contains("set OPENWIT_AOT");
     }
 
+    @Test
+    void prepareReplacesADamagedCacheAndKeepsASoundOne() throws Exception {
+        Path cache = Path.of(run("prepare").out().strip());
+        environment.put("FAIL", "yes");
+        assertThat(run("prepare").code()).isZero();
+        environment.clear();
+
+        Files.writeString(cache, "clashes\n");
+
+        assertThat(run("prepare").out().strip()).isEqualTo(cache.toString());
+        assertThat(cache).hasContent("classes");
+    }
+
+    @Test
+    void theCacheIsFoundThroughLinksToTheScriptThePackageAndTheJdk() throws Exception {
+        String cache = run("prepare").out().strip();
+        Files.createSymbolicLink(home.resolve("current"), home);
+        Files.createSymbolicLink(home.resolve("linked"), Path.of("current/bin/openwit"));
+
+        script = "linked";
+        environment.put("JAVA_HOME", home.resolve("current/jdk").toString());
+
+        assertThat(jvms("run")).singleElement().asString().contains(USES_CACHE + cache);
+    }
+
+    @Test
+    void otherUsersCanReadTheCacheButNotChangeIt() throws Exception {
+        Path cache = Path.of(run("prepare").out().strip());
+
+        try (var files = Files.walk(home.resolve("cache"))) {
+            assertThat(files).filteredOn(cache::startsWith).contains(cache).allSatisfy(file ->
+                    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                            .endsWith(Files.isDirectory(file) ? "r-xr-x" : "r--r--"));
+        }
+    }
+
     /// The arguments of each JVM that the command starts.
     private List<String> jvms(String command) throws Exception {
         Path calls = write("calls", "");
@@ -116,7 +154,8 @@ class ScriptTest {
 
     private Ended run(String command) throws Exception {
         Path errors = directory.resolve("errors");
-        ProcessBuilder builder = new ProcessBuilder("sh", home.resolve("bin/openwit").toString(), command)
+        ProcessBuilder builder = new ProcessBuilder(
+                "sh", "-c", "umask 077 && exec sh \"$0\" $1", home.resolve(script).toString(), command)
                 .redirectError(errors.toFile());
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().putAll(Map.of(
