@@ -11,7 +11,9 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +35,10 @@ public final class HeapRestart {
     private static final List<Integer> STOP_SIGNALS = List.of(1, 2, 15);
     private static final long SIG_DFL = 0;
     private static final long SIG_IGN = 1;
+
+    /// Source: fcntl(2).
+    private static final int F_SETFD = 2;
+    private static final int FD_CLOEXEC = 1;
 
     /// Within this time, a signal that the JVM has caught begins its shutdown.
     private static final Duration CAUGHT_SIGNAL_TIME = Duration.ofMillis(100);
@@ -58,6 +64,7 @@ public final class HeapRestart {
                 return;
             }
             leaveSignalsToTheSystem();
+            closeJarsAtExecute();
             execute(changed.get());
         } catch (IOException e) {
             throw CommandException.failed(advice, e);
@@ -97,6 +104,35 @@ public final class HeapRestart {
         } catch (IllegalStateException _) {
             // The JVM is shutting down, and ends this thread.
             Thread.currentThread().join();
+        }
+    }
+
+    /// Java's files would stay open in the next JVM. Other descriptors have to, such as that of `--config /dev/fd/63`.
+    @SuppressWarnings("restricted")
+    private static void closeJarsAtExecute() throws IOException {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle fcntl = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("fcntl"),
+                FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT),
+                Linker.Option.firstVariadicArg(2));
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+            for (Path descriptor : descriptors) {
+                if (isOfClasses(descriptor)) {
+                    int number = Integer.parseInt(descriptor.toFile().getName());
+                    int _ = (int) fcntl.invokeExact(number, F_SETFD, FD_CLOEXEC);
+                }
+            }
+        } catch (Throwable e) {
+            throw new IOException("the jars cannot be closed", e);
+        }
+    }
+
+    private static boolean isOfClasses(Path descriptor) throws IOException {
+        try {
+            Path file = Files.readSymbolicLink(descriptor);
+            return file.toString().endsWith(".jar") || file.endsWith("lib/modules");
+        } catch (NoSuchFileException _) {
+            return false; // another thread has closed the file
         }
     }
 
