@@ -9,8 +9,6 @@ import io.openwit.parquet.ParquetWriter;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.ParquetFile;
 import java.io.IOException;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
@@ -19,15 +17,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.StringJoiner;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import org.duckdb.DuckDBConnection;
 
@@ -36,11 +31,6 @@ import org.duckdb.DuckDBConnection;
 ///
 /// It has no rows of its own. After an internal error it is discarded and a new one is opened. Thread-safe.
 final class Engine implements AutoCloseable {
-    private static final Logger LOG = Logger.getLogger(Engine.class.getName());
-
-    /// Most library files of other processes that a start leaves in the temporary directory.
-    private static final int MAX_UNPACKED_LIBRARIES = 8;
-
     /// The schema with an empty table for each signal. Queries cannot access it, because [SqlGuard] rejects qualified
     /// names.
     private static final String SCHEMA = "shapes";
@@ -70,9 +60,10 @@ final class Engine implements AutoCloseable {
         settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
         settings.setProperty("autoinstall_known_extensions", "false");
         settings.setProperty("autoload_known_extensions", "false");
-        removeAbandonedLibraries();
+        UnpackedLibraries libraries = new UnpackedLibraries(Path.of(System.getProperty("java.io.tmpdir")));
+        libraries.removeAbandoned();
         DuckDBConnection root = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
-        removeUnpackedLibrary();
+        libraries.removeLoaded(Path.of("/proc/self/maps"));
         try {
             Engine engine = new Engine(root);
             execute(root, "set global TimeZone = 'UTC'");
@@ -90,41 +81,6 @@ final class Engine implements AutoCloseable {
         } catch (SQLException | IOException | RuntimeException e) {
             root.close();
             throw e;
-        }
-    }
-
-    /// Deletes the library file that the driver unpacks at each start (70 MB). The process does not need the file after
-    /// it is loaded, and a killed process would leave it behind.
-    private static void removeUnpackedLibrary() {
-        String temporary = System.getProperty("java.io.tmpdir");
-        try {
-            for (String line : Files.readAllLines(Path.of("/proc/self/maps"))) {
-                int path = line.indexOf('/');
-                if (path >= 0
-                        && line.startsWith(temporary, path)
-                        && line.endsWith(".so")
-                        && line.contains("libduckdb_java")) {
-                    Files.deleteIfExists(Path.of(line.substring(path)));
-                }
-            }
-        } catch (IOException e) {
-            LOG.log(Level.FINE, "the unpacked library stays until the process ends: {0}", e.getMessage());
-        }
-    }
-
-    /// Deletes the library files of processes that were killed while the driver unpacked or loaded them.
-    private static void removeAbandonedLibraries() {
-        Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
-        try (DirectoryStream<Path> libraries = Files.newDirectoryStream(temporary, "libduckdb_java*.so")) {
-            List<Path> found = new ArrayList<>();
-            libraries.forEach(found::add);
-            found.sort(Comparator.comparingLong(library -> library.toFile().lastModified()));
-            // The newest ones may belong to processes that are starting.
-            for (Path library : found.subList(0, Math.max(0, found.size() - MAX_UNPACKED_LIBRARIES))) {
-                Files.deleteIfExists(library);
-            }
-        } catch (IOException | DirectoryIteratorException e) {
-            LOG.log(Level.FINE, "unpacked libraries of other processes stay: {0}", e.getMessage());
         }
     }
 
