@@ -219,7 +219,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         throw new IOException("the initdb of an earlier process does not end: " + argument);
     }
 
-    /// Stops a server that a killed node left running, or deletes the `postmaster.pid` that it left.
+    /// Stops a server that a killed node or a failed start left running, or deletes the `postmaster.pid` that it left.
     private void stopOrphan() throws IOException {
         Path note = data().resolve("postmaster.pid");
         if (!Files.exists(note)) {
@@ -227,7 +227,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
         List<String> lines = Files.readAllLines(note, UTF_8);
         if (!lines.isEmpty() && isOurPostmaster(lines.getFirst().strip())) {
-            LOG.warning("embedded postgres of an earlier process is stopped: dir=" + dir + " pid=" + lines.getFirst());
+            LOG.warning("embedded postgres of an earlier start is stopped: dir=" + dir + " pid=" + lines.getFirst());
             stopPostmaster();
         } else {
             // The process id may belong to another process by now. Postgres would take that process for a running
@@ -277,10 +277,17 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
                 }
             }
         }
-        throw new IOException(
+        IOException failure = new IOException(
                 "its log ends with: " + tail(dir.resolve("server.log"))
                         + "; set metastore.postgres.connection_string to use another Postgres",
                 last);
+        try {
+            // The server goes on starting when pg_ctl has given up.
+            stopOrphan();
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+        throw failure;
     }
 
     private static int freePort() throws IOException {
@@ -323,15 +330,8 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         builder.environment().keySet().removeIf(name -> name.startsWith("PG"));
         builder.environment().put("LC_ALL", "C");
         Process process = builder.start();
-        boolean ended;
-        try {
-            ended = process.waitFor(COMMAND_LIMIT_SECONDS, SECONDS);
-        } catch (InterruptedException _) {
-            process.destroy();
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for " + command.getFirst());
-        }
-        if (!ended) {
+        // An interrupt does not end this wait, because a pg_ctl that is ended leaves the server running.
+        if (process.onExit().completeOnTimeout(process, COMMAND_LIMIT_SECONDS, SECONDS).join().isAlive()) {
             process.destroyForcibly();
             throw new IOException(command.getFirst() + " did not end within " + COMMAND_LIMIT_SECONDS + " s");
         }

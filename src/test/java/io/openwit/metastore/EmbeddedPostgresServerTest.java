@@ -83,6 +83,35 @@ public class EmbeddedPostgresServerTest {
         assertThat(ProcessHandle.current().isAlive()).isTrue();
     }
 
+    @Test
+    void anInterruptLeavesNoServerRunning() throws Exception {
+        EmbeddedPostgresServer server = PostgresTemplate.start(dir);
+
+        Thread.currentThread().interrupt();
+        try {
+            server.close();
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
+
+        assertThat(dir.resolve("data/postmaster.pid")).doesNotExist();
+    }
+
+    @Test
+    void aStartThatTakesTooLongLeavesNoServerRunning() throws Exception {
+        PostgresTemplate.copyTo(dir);
+        Path real = Path.of(PostgresTemplate.command("pg_ctl").getLast());
+        Path impatient = dir.resolve("binaries").resolve(real.subpath(real.getNameCount() - 3, real.getNameCount()));
+        Files.createDirectories(impatient.getParent());
+        Files.writeString(impatient, "#!/bin/sh\n'" + real + "' \"$@\" && [ \"$1\" != start ]\n");
+        Files.setPosixFilePermissions(impatient, PosixFilePermissions.fromString("rwx------"));
+
+        assertThatThrownBy(() -> EmbeddedPostgresServer.start(dir, dir.resolve("binaries"), new SecureRandom()))
+                .hasMessageContaining("ready to accept connections");
+
+        assertThat(dir.resolve("data/postmaster.pid")).doesNotExist();
+    }
+
     /// Opens a connection outside any pool, which the test must close.
     ///
     /// @param connectionString in the form of `metastore.postgres.connection_string`

@@ -62,6 +62,7 @@ class KillTest {
             load.destroyForcibly().waitFor();
             node.close();
         }
+        assertThat(PostgresProcess.workingIn(directory.resolve("data/postgres"))).isEmpty();
     }
 
     /// Waits until the node has accepted this many rows since its start.

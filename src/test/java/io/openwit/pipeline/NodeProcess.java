@@ -240,8 +240,13 @@ public final class NodeProcess extends RunningNode implements Killable {
         }
     }
 
+    /// Also ends the embedded Postgres, which outlives a killed node.
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
+        String data = settings.get("node.data_dir");
+        if (data != null && Files.exists(Path.of(data, "postgres", "lock"))) {
+            PostgresProcess.endOrphans(Path.of(data, "postgres"));
+        }
     }
 }

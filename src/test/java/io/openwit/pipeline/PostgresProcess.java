@@ -1,6 +1,7 @@
 package io.openwit.pipeline;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.awaitility.Awaitility.await;
 
 import io.openwit.metastore.EmbeddedPostgresServer;
 import io.openwit.metastore.PostgresTemplate;
@@ -41,6 +42,26 @@ public final class PostgresProcess implements AutoCloseable, Killable {
         CompletableFuture.allOf(processes.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new))
                 .orTimeout(END_LIMIT.toSeconds(), SECONDS)
                 .join();
+    }
+
+    /// Kills the server, `pg_ctl` and `initdb` of a killed node. They all work in its directory `postgres`, or below it.
+    static void endOrphans(Path directory) {
+        await().pollDelay(Duration.ZERO).atMost(END_LIMIT).until(() -> {
+            List<ProcessHandle> orphans = workingIn(directory);
+            orphans.forEach(ProcessHandle::destroyForcibly);
+            return orphans.isEmpty();
+        });
+    }
+
+    static List<ProcessHandle> workingIn(Path directory) throws IOException {
+        Path real = directory.toRealPath();
+        return ProcessHandle.allProcesses().filter(process -> {
+            try {
+                return Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/cwd")).startsWith(real);
+            } catch (IOException _) {
+                return false; // the process has ended, or belongs to another user
+            }
+        }).toList();
     }
 
     @Override

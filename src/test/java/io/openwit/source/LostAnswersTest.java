@@ -19,6 +19,7 @@ import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.HttpConfig;
 import io.openwit.source.http.OtlpHttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -138,7 +139,7 @@ class LostAnswersTest {
     }
 
     private Socket post(String headers) throws IOException {
-        Socket socket = new Socket("127.0.0.1", http.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), http.port());
         socket.setSoTimeout(30_000);
         socket.getOutputStream()
                 .write(("POST /v1/logs HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer " + DoorFixture.TOKEN
