@@ -5,6 +5,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import com.github.luben.zstd.Zstd;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.Ints;
+import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.columnar.bytes.Longs;
 import io.openwit.columnar.codec.Lz4Frame;
 import io.openwit.model.Signal;
@@ -35,6 +36,7 @@ public final class Sealer {
 
     private static final int CONTINUATION = 0xFFFFFFFF;
     private static final int PREFIX_BYTES = 8;
+    private static final int ALIGNMENT = 8;
     private static final int ZSTD_LEVEL = 1;
 
     /// Smaller buffers are not compressed, because the compressed frame has a header and an end of its own.
@@ -46,8 +48,15 @@ public final class Sealer {
     private final Codec codec;
     private final IntFunction<byte[]> memory;
     private final Lz4Frame lz4 = new Lz4Frame();
-    private final Bytes out = new Bytes(64 << 10);
-    private final Bytes body = new Bytes(64 << 10);
+
+    /// The messages of the open batch, which [#finish] puts together: what stands before each body, the bodies, and for
+    /// each message where it ends in both.
+    private final Bytes heads = new Bytes(16 << 10);
+    private final Bytes bodies = new Bytes(64 << 10);
+    private final Ints ends = new Ints(64);
+
+    /// Where the body of the open message begins in [#bodies].
+    private int bodyAt;
 
     /// Numbers in the byte order in which they are sealed.
     private byte[] scratch = {};
@@ -85,12 +94,10 @@ public final class Sealer {
     void begin(@Nullable TenantId tenant, @Nullable Signal signal) {
         poorBuffers.begin(tenant, signal);
         buffers = 0;
-        out.truncate(0);
-        beginMessage();
-    }
-
-    private void beginMessage() {
-        body.truncate(0);
+        heads.truncate(0);
+        bodies.truncate(0);
+        ends.truncate(0);
+        bodyAt = 0;
         metadata.begin();
     }
 
@@ -124,82 +131,102 @@ public final class Sealer {
 
     /// Adds an empty buffer, which means that no value is null.
     void noBuffer() {
-        metadata.buffer(body.size(), 0);
+        metadata.buffer(bodyBytes(), 0);
     }
 
     public void buffer(byte[] bytes, int from, int length) {
-        int at = body.size();
+        int at = bodyBytes();
         if (length > 0) {
             switch (codec) {
-                case NONE -> body.put(bytes, from, length);
+                case NONE -> bodies.put(bytes, from, length);
                 case LZ4_FRAME, ZSTD -> compress(bytes, from, length);
             }
         }
-        metadata.buffer(at, body.size() - at);
+        metadata.buffer(at, bodyBytes() - at);
         buffers++;
-        pad(body);
+        bodies.putWord(0, -bodies.size() & ALIGNMENT - 1);
+    }
+
+    private int bodyBytes() {
+        return bodies.size() - bodyAt;
     }
 
     private void compress(byte[] bytes, int from, int length) {
-        body.putLong(length);
-        int at = body.size();
+        bodies.putLong(length);
+        int at = bodies.size();
         if (length >= MIN_COMPRESSED_BYTES && !poorBuffers.skip(buffers, length)) {
             if (codec == Codec.ZSTD) {
                 int room = Math.toIntExact(Zstd.compressBound(length));
-                body.room(room);
-                long bytesOut = Zstd.compressByteArray(body.array, at, room, bytes, from, length, ZSTD_LEVEL);
+                bodies.room(room);
+                long bytesOut = Zstd.compressByteArray(bodies.array, at, room, bytes, from, length, ZSTD_LEVEL);
                 if (Zstd.isError(bytesOut)) {
                     throw new IllegalStateException("zstd: " + Zstd.getErrorName(bytesOut));
                 }
-                body.truncate(at + (int) bytesOut);
+                bodies.truncate(at + (int) bytesOut);
             } else {
-                lz4.compress(bytes, from, length, body);
+                lz4.compress(bytes, from, length, bodies);
             }
-            poorBuffers.compressed(buffers, length, body.size() - at);
+            poorBuffers.compressed(buffers, length, bodies.size() - at);
         }
-        int compressed = body.size() - at;
+        int compressed = bodies.size() - at;
         if (compressed == 0 || compressed >= length) {
-            body.truncate(at - 8);
-            body.putLong(-1);
-            body.put(bytes, from, length);
+            bodies.truncate(at - 8);
+            bodies.putLong(-1);
+            bodies.put(bytes, from, length);
         }
     }
 
     public void endDictionary(long id, int rows) {
-        message(metadata.ofDictionary(id, rows, body.size()));
+        int head = heads.room(PREFIX_BYTES);
+        metadata.putDictionary(id, rows, bodyBytes(), heads);
+        putPrefix(head);
+        endMessage();
     }
 
     public void endRecord(int rows) {
-        message(metadata.ofRecord(rows, body.size()));
+        int head = heads.room(PREFIX_BYTES);
+        metadata.putRecord(rows, bodyBytes(), heads);
+        putPrefix(head);
+        endMessage();
     }
 
-    private void message(byte[] flatbuffer) {
-        out.putInt(CONTINUATION);
-        out.putInt((flatbuffer.length + PREFIX_BYTES - 1) & -PREFIX_BYTES);
-        out.put(flatbuffer, 0, flatbuffer.length);
-        pad(out);
-        out.put(body.array, 0, body.size());
-        beginMessage();
+    private void putPrefix(int head) {
+        LittleEndian.putInt(heads.array, head, CONTINUATION);
+        LittleEndian.putInt(heads.array, head + Integer.BYTES, heads.size() - head - PREFIX_BYTES);
     }
 
-    private static void pad(Bytes bytes) {
-        bytes.putZeros(-bytes.size() & PREFIX_BYTES - 1);
+    private void endMessage() {
+        ends.put(heads.size());
+        ends.put(bodies.size());
+        bodyAt = bodies.size();
+        metadata.begin();
     }
 
     /// Appends messages that were sealed before, unchanged.
     public void copy(ByteBuffer messages) {
         int length = messages.remaining();
-        int at = out.room(length);
-        messages.duplicate().get(out.array, at, length);
+        int at = heads.room(length);
+        messages.duplicate().get(heads.array, at, length);
+        endMessage();
     }
 
     /// Returns the messages written after [#begin], in their own memory from position to limit.
     ///
     /// @param headBytes number of zero bytes before them
     public ByteBuffer finish(int headBytes) {
-        byte[] sealed = memory.apply(headBytes + out.size);
+        int length = Math.addExact(heads.size(), bodyAt);
+        byte[] sealed = memory.apply(headBytes + length);
         Arrays.fill(sealed, 0, headBytes, (byte) 0);
-        System.arraycopy(out.array, 0, sealed, headBytes, out.size);
-        return ByteBuffer.wrap(sealed, headBytes, out.size);
+        int head = 0;
+        int body = 0;
+        for (int i = 0; i < ends.size; i += 2) {
+            int headEnd = ends.array[i];
+            int bodyEnd = ends.array[i + 1];
+            System.arraycopy(heads.array, head, sealed, headBytes + head + body, headEnd - head);
+            System.arraycopy(bodies.array, body, sealed, headBytes + headEnd + body, bodyEnd - body);
+            head = headEnd;
+            body = bodyEnd;
+        }
+        return ByteBuffer.wrap(sealed, headBytes, length);
     }
 }

@@ -202,6 +202,7 @@ public final class OtlpReader {
     }
 
     private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
+        wire.prefetch(from);
         findEnvelope(signal, true, from, end);
         rows.resource(signal, envelope, url, end - from);
         int at = firstRow;
@@ -230,6 +231,7 @@ public final class OtlpReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             if (Wire.tag(head) == ROW) {
+                wire.prefetch(at);
                 at = wire.pass(at, end);
                 reader.read(Slice.at(wire.content(at)), at);
                 continue;

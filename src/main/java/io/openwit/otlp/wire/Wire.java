@@ -44,6 +44,11 @@ public final class Wire {
     private static final byte[] NOTHING = new byte[Bytes.SLACK];
     private static final int MAX_VARINT_BYTES = 10;
 
+    private static final int CACHE_LINE_BYTES = 64;
+
+    /// [#prefetch] keeps at least this many bytes ahead of the reader, and at most twice as many.
+    private static final int PREFETCHED_BYTES = 32 << 10;
+
     private byte[] buf = NOTHING;
     private int requestEnd;
     private int top;
@@ -55,10 +60,17 @@ public final class Wire {
     /// Where the content begins whose end [#pass] returned last.
     private int from;
 
+    /// The position after the bytes that [#prefetch] has loaded.
+    private int prefetchedTo;
+
+    /// Takes what [#prefetch] reads, so that the compiler keeps the reads.
+    private int prefetched;
+
     /// @param body followed by [Bytes#SLACK] readable bytes after `end`
     public void open(byte[] body, int end, int length) {
         buf = body;
         requestEnd = end;
+        prefetchedTo = end - length;
         top = end + Bytes.SLACK;
         mergeableBytes = Math.min((long) COPIES * length, MAX_MERGED_BYTES) + FREE_MERGED_BYTES;
     }
@@ -69,6 +81,25 @@ public final class Wire {
 
     public byte[] bytes() {
         return buf;
+    }
+
+    /// Loads the bytes after a position into the processor's cache. Another core has written the request, so the first
+    /// read of each cache line is slow. A walk over fields waits for one line after another, whereas these reads wait
+    /// side by side.
+    public void prefetch(int at) {
+        if (prefetchedTo - at < PREFETCHED_BYTES && prefetchedTo < requestEnd) {
+            load(Math.max(at, prefetchedTo), at + Math.min(2 * PREFETCHED_BYTES, requestEnd - at));
+        }
+    }
+
+    private void load(int from, int end) {
+        byte[] bytes = buf;
+        int read = prefetched;
+        for (int at = from; at < end; at += CACHE_LINE_BYTES) {
+            read += bytes[at];
+        }
+        prefetched = read;
+        prefetchedTo = end;
     }
 
     /// Reads the tag of the field at `at`, which must be before `end`.
