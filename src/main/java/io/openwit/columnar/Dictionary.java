@@ -158,12 +158,7 @@ public final class Dictionary {
     /// @param slices the strings in `bytes`; the `i`th one is at `from + i`
     public void index(byte[] bytes, long[] slices, int from, int first, int end, TextKeys keys, int[] numbers) {
         for (int i = first; i < end; i++) {
-            int behind = indexKnown(slices, from, i, end, keys, numbers);
-            for (; i < behind; i++) {
-                if (Slice.length(slices[from + i]) > TWO_WORDS) {
-                    numbers[i] = indexLong(bytes, slices[from + i], keys.hashes[i], numbers[i]);
-                }
-            }
+            i = indexKnown(bytes, slices, from, i, end, keys, numbers);
             if (i < end) {
                 long slice = slices[from + i];
                 numbers[i] = index(bytes, Slice.at(slice), Slice.length(slice), keys.hashes[i]);
@@ -171,14 +166,13 @@ public final class Dictionary {
         }
     }
 
-    /// Finds strings whose slot is the first one for their hash, as for nearly all known strings. Only the first and
-    /// the last word of a string are compared.
+    /// Finds strings whose slot is the first one for their hash, as for nearly all known strings.
     ///
     /// Design note: this method calls nothing. A call in the loop would make the compiler keep the loop's variables on
     /// the stack.
     ///
     /// @return index of the first string that was not found, or `end`
-    private int indexKnown(long[] slices, int from, int first, int end, TextKeys keys, int[] numbers) {
+    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, TextKeys keys, int[] numbers) {
         int[] hashesOf = keys.hashes;
         long[] wordsOf = keys.words;
         long[] table = slots;
@@ -189,22 +183,24 @@ public final class Dictionary {
             int hash = hashesOf[i];
             long entry = table[hash & mask];
             int number = (int) entry;
+            long slice = slices[from + i];
+            int length = Slice.length(slice);
             if ((int) (entry >>> 32) != hash
                     || number < 0
                     || ((known[2 * number] ^ wordsOf[2 * i]) | (known[2 * number + 1] ^ wordsOf[2 * i + 1])) != 0
-                    || ends[number + 1] - ends[number] != Slice.length(slices[from + i])) {
+                    || ends[number + 1] - ends[number] != length) {
                 return i;
+            }
+            // The words between the first and the last one.
+            for (int left = length - TWO_WORDS; left > 0; left = Math.max(0, left - Long.BYTES)) {
+                if (LittleEndian.getLong(bytes, Slice.at(slice) + left)
+                        != LittleEndian.getLong(texts.array, ends[number] + left)) {
+                    return i;
+                }
             }
             numbers[i] = number;
         }
         return end;
-    }
-
-    /// Returns the number of a long string, which has the same first and last word as the entry `likely`.
-    private int indexLong(byte[] bytes, long slice, int hash, int likely) {
-        int at = Slice.at(slice);
-        int length = Slice.length(slice);
-        return equal(likely, bytes, at, length) ? likely : index(bytes, at, length, hash);
     }
 
     /// Enters a block of strings that are probably new, as [#enter] does.
@@ -214,11 +210,7 @@ public final class Dictionary {
         int first = size();
         int before = texts.size;
         if (texts.putTexts(bytes, slices, from, count, offsets)) {
-            hashes.fill(NO_SLOT, count);
-            words.room(2 * count);
-            for (int i = 0; i < count; i++) {
-                numbers[i] = first + i;
-            }
+            enterWithoutSlots(count, numbers);
             return;
         }
         texts.truncate(before);
@@ -253,7 +245,10 @@ public final class Dictionary {
             byte[] text = Utf8.mended(bytes, from, length);
             return index(Arrays.copyOf(text, text.length + Bytes.SLACK), 0, text.length);
         }
-        int index = enterEnd(hash);
+        int index = hashes.size;
+        offsets.put(texts.size);
+        hashes.put(hash);
+        words.room(2);
         if (hash != NO_SLOT) {
             words.array[2 * index] =
                     length > 8 ? LittleEndian.getLong(bytes, from) : LittleEndian.getTail(bytes, from, length);
@@ -266,22 +261,22 @@ public final class Dictionary {
         return index;
     }
 
-    private int enterEnd(int hash) {
-        int index = hashes.size;
-        offsets.put(texts.size);
-        hashes.put(hash);
-        words.room(2);
-        return index;
+    /// Enters ASCII texts that the caller has appended to [#texts]. Look-ups do not find them.
+    ///
+    /// @param ends the end of each text; it is replaced by its number
+    public void enterWritten(int[] ends, int count) {
+        int at = offsets.room(count);
+        System.arraycopy(ends, 0, offsets.array, at, count);
+        enterWithoutSlots(count, ends);
     }
 
-    /// The array to which the caller can write the next entry directly: append ASCII, then call [#enterWritten].
-    public Bytes nextText() {
-        return texts;
-    }
-
-    /// Enters the text that was written to [#nextText], and returns its number. Look-ups do not find it.
-    public int enterWritten() {
-        return enterEnd(NO_SLOT);
+    private void enterWithoutSlots(int count, int[] numbers) {
+        int first = size();
+        hashes.fill(NO_SLOT, count);
+        words.room(2 * count);
+        for (int i = 0; i < count; i++) {
+            numbers[i] = first + i;
+        }
     }
 
     /// Doubles the table. The entries take their slots in order, so that [#removeLast] does not interrupt the probing

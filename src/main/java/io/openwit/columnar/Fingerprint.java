@@ -151,6 +151,28 @@ public final class Fingerprint {
         }
     }
 
+    /// Adds the same number and one of `ys` to each of several fingerprints. Their states are in `high` and `low`.
+    ///
+    /// @param areDoubles whether `ys` are the bits of doubles, which are added as [#canonical]
+    public void add(long x, long[] ys, int from, boolean areDoubles, int count, long[] high, long[] low) {
+        long p = x ^ k1;
+        long other = k2;
+        for (int i = 0; i < count; i++) {
+            long y = areDoubles ? canonical(ys[from + i]) : ys[from + i];
+            long q = y ^ other;
+            long stateLow = low[i];
+            long stateHigh = (Long.rotateRight(high[i], 8) + stateLow) ^ (p * q + y);
+            high[i] = stateHigh;
+            low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + (Math.multiplyHigh(p, q) ^ x);
+        }
+    }
+
+    /// Maps equal doubles to equal bits: all NaNs, and both zeros.
+    public static long canonical(long doubleBits) {
+        double value = Double.longBitsToDouble(doubleBits);
+        return value == 0 ? 0 : Double.doubleToLongBits(value);
+    }
+
     /// Adds a trace id and a span id to each of several fingerprints, as two blocks. If both are absent, nothing is
     /// added.
     ///
@@ -190,44 +212,13 @@ public final class Fingerprint {
             TextKeys keys) {
         int[] hashes = keys.hashes;
         long[] words = keys.words;
-        for (int i = first; i < end; i++) {
-            i = addShort((long) tag << 32, bytes, slices, from, i, end, high, low, hashes, words);
-            if (i < end) {
-                int at = Slice.at(slices[from + i]);
-                int length = Slice.length(slices[from + i]);
-                resume(high[i], low[i]);
-                hashes[i] = add(tag, bytes, at, length);
-                high[i] = a;
-                low[i] = b;
-                words[2 * i] = LittleEndian.getLong(bytes, at);
-                words[2 * i + 1] = LittleEndian.getLong(bytes, at + length - 8);
-            }
-        }
-    }
-
-    /// Adds strings that consist of one block.
-    ///
-    /// @return index of the first longer string, or `end`
-    private int addShort(
-            long tag,
-            byte[] bytes,
-            long[] slices,
-            int from,
-            int first,
-            int end,
-            long[] high,
-            long[] low,
-            int[] hashes,
-            long[] words) {
         long key = k1;
         long other = k2;
+        // The loop repeats the code for a single string, because a call would keep its variables on the stack.
         for (int i = first; i < end; i++) {
             long slice = slices[from + i];
             int at = Slice.at(slice);
             int length = Slice.length(slice);
-            if (length > BLOCK_BYTES) {
-                return i;
-            }
             long x;
             long y;
             if (length > 8) {
@@ -239,17 +230,36 @@ public final class Fingerprint {
             }
             words[2 * i] = x;
             words[2 * i + 1] = y;
-            long p = x ^ key;
-            long q = y ^ other;
-            long product = p * q;
-            long upper = Math.multiplyHigh(p, q);
+            long one;
+            long two;
+            if (length <= BLOCK_BYTES) {
+                long product = (x ^ key) * (y ^ other);
+                long upper = Math.multiplyHigh(x ^ key, y ^ other);
+                hashes[i] = folded(product ^ upper);
+                one = product + y;
+                two = upper ^ x;
+            } else {
+                one = other;
+                two = key;
+                int last = at + length - BLOCK_BYTES;
+                int block = at;
+                while (true) {
+                    x = LittleEndian.getLong(bytes, block);
+                    y = LittleEndian.getLong(bytes, block + 8);
+                    one = (Long.rotateRight(one, 8) + two) ^ ((x ^ key) * (y ^ other) + y);
+                    two = (Long.rotateLeft(two, 3) ^ one) + (Math.multiplyHigh(x ^ key, y ^ other) ^ x);
+                    if (block == last) {
+                        break;
+                    }
+                    block = Math.min(block + BLOCK_BYTES, last);
+                }
+                hashes[i] = folded(one ^ two);
+            }
             long stateLow = low[i];
-            long stateHigh = (Long.rotateRight(high[i] ^ (tag | length), 8) + stateLow) ^ (product + y);
+            long stateHigh = (Long.rotateRight(high[i] ^ ((long) tag << 32 | length), 8) + stateLow) ^ one;
             high[i] = stateHigh;
-            low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + (upper ^ x);
-            hashes[i] = folded(product ^ upper);
+            low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + two;
         }
-        return end;
     }
 
     /// Folds the string into two separate words and then adds these. So several strings can be processed in parallel.

@@ -248,16 +248,11 @@ public final class AnyValues {
 
     /// Adds each number to its own fingerprint; see [Fingerprint#add].
     void addNumbers(byte kind, long[] numbers, int from, int count, long[] high, long[] low) {
-        for (int i = 0; i < count; i++) {
-            fingerprint.resume(high[i], low[i]);
-            addNumber(kind, numbers[from + i]);
-            high[i] = fingerprint.stateHigh();
-            low[i] = fingerprint.stateLow();
-        }
+        fingerprint.add((long) (VALUE_TAG | kind) << 32, numbers, from, kind == 'd', count, high, low);
     }
 
     private void addNumber(byte kind, long value) {
-        fingerprint.add((long) (VALUE_TAG | kind) << 32, kind == 'd' ? canonical(value) : value);
+        fingerprint.add((long) (VALUE_TAG | kind) << 32, kind == 'd' ? Fingerprint.canonical(value) : value);
     }
 
     /// Adds a value to the fingerprint, and renders it if it is nested.
@@ -271,12 +266,6 @@ public final class AnyValues {
             case 'k' -> kvlist(value, depth, text, owner);
             default -> addNumber(kind, value);
         }
-    }
-
-    /// Maps equal doubles to equal bits: all NaNs, and both zeros.
-    static long canonical(long doubleBits) {
-        double value = Double.longBitsToDouble(doubleBits);
-        return value == 0 ? 0 : Double.doubleToLongBits(value);
     }
 
     private void array(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
@@ -520,6 +509,17 @@ public final class AnyValues {
             case 'd' -> decimals.put(Double.longBitsToDouble(value), text);
             case 'b' -> put(value != 0 ? TRUE : FALSE, text);
             default -> base64(value, text);
+        }
+    }
+
+    /// Appends the texts of integers or doubles one after another.
+    ///
+    /// @param ends receives the end of each in `text`
+    void texts(byte kind, long[] numbers, int from, int count, Bytes text, int[] ends) {
+        if (kind == 'i') {
+            decimals.putInts(numbers, from, count, text, ends);
+        } else {
+            decimals.putDoubles(numbers, from, count, text, ends);
         }
     }
 

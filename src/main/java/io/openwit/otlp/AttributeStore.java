@@ -168,10 +168,8 @@ final class AttributeStore {
         } else {
             values.addNumbers(letter, contents, at, count, highs, lows);
             if (expectsNew) {
-                for (int i = 0; i < count; i++) {
-                    values.text(letter, contents[at + i], known.nextText());
-                    numbers[i] = known.enterWritten();
-                }
+                values.texts(letter, contents, at, count, known.texts(), numbers);
+                known.enterWritten(numbers, count);
             } else {
                 scalars.index(letter, contents, at, count, map, numbers);
             }

@@ -30,7 +30,7 @@ final class KeyList {
     private static final int NOVEL_AFTER = 64;
 
     /// At such a position, one block of values in this many is looked up all the same.
-    private static final int LOOK_UP_EVERY = 16;
+    private static final int LOOK_UP_EVERY = 64;
 
     /// The bytes of all keys, one after another.
     private final byte[] bytes;

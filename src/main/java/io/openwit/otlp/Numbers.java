@@ -127,7 +127,7 @@ public final class Numbers {
             long value = values[i];
             long next = i + 1 < end ? values[i + 1] : 0;
             fingerprint.add(
-                    doubles ? AnyValues.canonical(value) : value, doubles ? AnyValues.canonical(next) : next);
+                    doubles ? Fingerprint.canonical(value) : value, doubles ? Fingerprint.canonical(next) : next);
         }
     }
 

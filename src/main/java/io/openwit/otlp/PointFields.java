@@ -138,7 +138,7 @@ final class PointFields {
             case EXPONENTIAL -> {
                 addSums(fingerprint, i);
                 fingerprint.add(scale[i], zeroCount[i]);
-                fingerprint.add(AnyValues.canonical(zeroThreshold[i]), 0);
+                fingerprint.add(Fingerprint.canonical(zeroThreshold[i]), 0);
                 fingerprint.add(positiveOffset[i], negativeOffset[i]);
                 positive.addTo(fingerprint, i, false);
                 negative.addTo(fingerprint, i, false);
@@ -152,8 +152,8 @@ final class PointFields {
     }
 
     private void addSums(Fingerprint fingerprint, int i) {
-        fingerprint.add(has[i], AnyValues.canonical(sum[i]));
-        fingerprint.add(AnyValues.canonical(min[i]), AnyValues.canonical(max[i]));
+        fingerprint.add(has[i], Fingerprint.canonical(sum[i]));
+        fingerprint.add(Fingerprint.canonical(min[i]), Fingerprint.canonical(max[i]));
     }
 
     /// Stores the points, without their metadata, attributes and exemplars.

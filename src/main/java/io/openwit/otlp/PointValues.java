@@ -34,7 +34,7 @@ final class PointValues {
     }
 
     void addTo(Fingerprint fingerprint, int i) {
-        fingerprint.add(kinds[i], kinds[i] == DOUBLE ? AnyValues.canonical(values[i]) : values[i]);
+        fingerprint.add(kinds[i], kinds[i] == DOUBLE ? Fingerprint.canonical(values[i]) : values[i]);
     }
 
     /// Stores a block of values in two columns. Each row has a value in at most one of them.

@@ -1,9 +1,13 @@
 package io.openwit.columnar;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.columnar.bytes.Slice;
+import io.openwit.model.FingerprintKey;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +33,24 @@ class CollidingTextsTest {
 
         // This counts the steps: a text that was added twice is one whose lookup stopped at the limit.
         assertThat(dictionary.size()).as("texts that collide").isEqualTo(2 * TEXTS - Dictionary.MAX_PROBES);
+    }
+
+    @Test
+    void textsOfOneHashThatDifferInOneByteGetDifferentNumbers() {
+        for (int length = 1; length <= 70; length++) {
+            for (int changed = 0; changed < length; changed++) {
+                byte[] bytes = ("a".repeat(length + changed) + "b" + "a".repeat(length + Bytes.SLACK)).getBytes(UTF_8);
+                long[] slices = {Slice.of(0, length), Slice.of(length, length), Slice.of(0, length)};
+                TextKeys keys = new TextKeys(3);
+                new Fingerprint(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3], keys);
+                Arrays.fill(keys.hashes, 7);
+                int[] numbers = new int[3];
+
+                Dictionary.ofTexts().index(bytes, slices, 0, 0, 3, keys, numbers);
+
+                assertThat(numbers).as("byte %d of %d", changed, length).containsExactly(0, 1, 0);
+            }
+        }
     }
 
     /// Texts of three 8-byte words in ASCII. The last word cancels the effect of the second one on the hash, because

@@ -129,10 +129,15 @@ public final class Bytes {
             if (length > SHORT_BYTES) {
                 return i;
             }
-            // Copies whole words. The next string overwrites the surplus.
-            for (int done = 0; done < length; done += Long.BYTES) {
-                LittleEndian.putLong(target, to + done, LittleEndian.getLong(source, text + done));
+            // Copies whole words, which may overlap. The next string overwrites the surplus.
+            int last = Math.max(0, length - Long.BYTES);
+            LittleEndian.putLong(target, to, LittleEndian.getLong(source, text));
+            if (length > 2 * Long.BYTES) {
+                LittleEndian.putLong(target, to + Long.BYTES, LittleEndian.getLong(source, text + Long.BYTES));
+                LittleEndian.putLong(
+                        target, to + last - Long.BYTES, LittleEndian.getLong(source, text + last - Long.BYTES));
             }
+            LittleEndian.putLong(target, to + last, LittleEndian.getLong(source, text + last));
             to += length;
             ends[end + i] = to;
         }

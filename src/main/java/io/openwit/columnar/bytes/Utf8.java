@@ -54,6 +54,10 @@ public final class Utf8 {
     ///
     /// @param ends the end of each string, from `first` on
     static boolean areValid(byte[] bytes, int from, int[] ends, int first, int count) {
+        int last = count == 0 ? from : ends[first + count - 1];
+        if (behindAscii(bytes, from, last) == last) {
+            return true;
+        }
         int end = from;
         boolean whole = true;
         for (int i = first; i < first + count; i++) {

@@ -27,6 +27,22 @@ class DecimalsTest {
     }
 
     @Test
+    void aBlockOfTheLongestNumbersIsWrittenWithoutGaps() {
+        long[] values = {0, Long.MIN_VALUE, Double.doubleToLongBits(-Double.MIN_NORMAL), Double.doubleToLongBits(0.1)};
+        Bytes block = new Bytes(0);
+        int[] ints = new int[2];
+        int[] doubles = new int[2];
+
+        decimals.putInts(values, 0, 2, block, ints);
+        decimals.putDoubles(values, 2, 2, block, doubles);
+
+        assertThat(new String(block.array(), 0, block.size(), US_ASCII))
+                .isEqualTo("0" + Long.MIN_VALUE + -Double.MIN_NORMAL + "0.1");
+        assertThat(ints).containsExactly(1, 21);
+        assertThat(doubles).containsExactly(45, 48);
+    }
+
+    @Test
     void randomDoublesAreWrittenAsJavaWritesThem() {
         SplittableRandom random = new SplittableRandom(11);
         for (int i = 0; i < 200_000; i++) {
