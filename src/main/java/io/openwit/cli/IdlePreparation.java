@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.ContainerMemory;
+import io.openwit.config.rules.MemoryPlan;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.management.ManagementFactory;
@@ -40,6 +41,9 @@ final class IdlePreparation implements AutoCloseable {
 
     private static void run(Config config) {
         String script = System.getProperty(SCRIPT);
+        if (!MemoryPlan.of(config, ContainerMemory.limitBytes()).hasRoomForAotCache()) {
+            return;
+        }
         boolean isLimited = config.get(ConfigKeys.MEMORY_GB).isPresent() || ContainerMemory.limitBytes().isPresent();
         LOG.info("there is no AOT cache, so the node takes longer to reach its speed: `" + script + " prepare` makes it"
                 + (isLimited ? "" : ", and so does this node when the machine is idle"));

@@ -4,6 +4,7 @@ import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.ContainerMemory;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
@@ -38,6 +39,9 @@ import picocli.CommandLine.Spec;
 public final class RunCommand implements Callable<Integer> {
     private static final Logger LOG = Logger.getLogger(RunCommand.class.getName());
 
+    /// Tells the script `openwit` to leave the AOT cache out. It is a harmless JVM flag for other callers.
+    private static final String NO_AOT = "-Dopenwit.aot=no-room";
+
     /// The stages of the stop. Each may take `shutdown.timeout_ms`.
     private static final int STOP_STAGES = 6;
 
@@ -65,7 +69,8 @@ public final class RunCommand implements Callable<Integer> {
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         JvmFlags.check();
         if (printHeap) {
-            spec.commandLine().getOut().println(plannedHeap());
+            MemoryPlan plan = plan();
+            spec.commandLine().getOut().println(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
         if (HeapRestart.isProvisional()) {
@@ -107,14 +112,16 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     /// @throws ConfigException the configuration has a mistake, or is incomplete without a file that is a pipe
-    private String plannedHeap() throws ConfigException {
+    private MemoryPlan plan() throws ConfigException {
         // A pipe can be read only once, and the node has to read it.
-        return MemoryPlan.heapFlag(read(Optional.ofNullable(file).filter(Files::isRegularFile)));
+        return MemoryPlan.of(
+                read(Optional.ofNullable(file).filter(Files::isRegularFile)), ContainerMemory.limitBytes());
     }
 
     private void restartIfThePlanNeedsAnotherHeap() throws CommandException, InterruptedException {
         try {
-            HeapRestart.ensure(plannedHeap());
+            MemoryPlan plan = plan();
+            HeapRestart.ensure(plan.heapFlag(), plan.hasRoomForAotCache());
         } catch (ConfigException e) {
             LOG.log(Level.FINE, "the heap stays as it is, and the start reports any mistake", e);
         }

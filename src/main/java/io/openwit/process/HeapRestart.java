@@ -20,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Gives a node the heap of its memory plan, which only a running JVM can calculate.
+/// Gives a node the heap of its memory plan, which only a running JVM can calculate. It also takes the AOT cache away
+/// from a node whose plan has no room for it.
 ///
 /// The script `openwit` starts a node with the heap of the default plan, and marks that heap as provisional. If the
 /// plan differs, the JVM replaces itself by `execv`. The process keeps its id, its environment and its standard
@@ -30,6 +31,9 @@ public final class HeapRestart {
 
     /// Follows the `-Xmx` flag that it marks.
     static final String MARK = "-D" + PROPERTY + "=provisional";
+
+    /// Follows [#MARK] if the script has an AOT cache.
+    private static final String CACHE_FLAG = "-XX:AOTCache=";
 
     /// SIGHUP, SIGINT and SIGTERM, and two of their dispositions. Source: signal(2), signal(7).
     private static final List<Integer> STOP_SIGNALS = List.of(1, 2, 15);
@@ -49,17 +53,18 @@ public final class HeapRestart {
         return System.getProperty(PROPERTY) != null;
     }
 
-    /// Returns only if the JVM has this heap already. Call this before the process opens a port or takes a lock.
+    /// Returns only if the JVM fits the plan already. Call this before the process opens a port or takes a lock.
     ///
     /// @param heapFlag such as `-Xmx896m`
+    /// @param mayKeepCache whether the plan has room for the AOT cache
     /// @throws CommandException the JVM cannot be started again
-    public static void ensure(String heapFlag) throws CommandException, InterruptedException {
+    public static void ensure(String heapFlag, boolean mayKeepCache) throws CommandException, InterruptedException {
         String advice = "the JVM cannot start again with the planned heap: set OPENWIT_JAVA_OPTS=" + heapFlag;
         try {
             // This charset keeps each byte of the arguments as it is.
             String line = Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1);
             List<String> ended = List.of(line.split("\0", -1));
-            Optional<List<String>> changed = withHeap(ended.subList(0, ended.size() - 1), heapFlag);
+            Optional<List<String>> changed = asPlanned(ended.subList(0, ended.size() - 1), heapFlag, mayKeepCache);
             if (changed.isEmpty()) {
                 return;
             }
@@ -72,13 +77,17 @@ public final class HeapRestart {
     }
 
     /// The command with `heapFlag` in place of the provisional heap and its mark; empty if it needs no change.
-    static Optional<List<String>> withHeap(List<String> command, String heapFlag) {
+    static Optional<List<String>> asPlanned(List<String> command, String heapFlag, boolean mayKeepCache) {
         int mark = command.indexOf(MARK);
-        if (mark < 1 || command.get(mark - 1).equals(heapFlag)) {
+        if (mark < 1) {
+            return Optional.empty();
+        }
+        boolean dropsCache = !mayKeepCache && command.get(mark + 1).startsWith(CACHE_FLAG);
+        if (!dropsCache && command.get(mark - 1).equals(heapFlag)) {
             return Optional.empty();
         }
         List<String> changed = new ArrayList<>(command);
-        changed.remove(mark);
+        changed.subList(mark, mark + (dropsCache ? 2 : 1)).clear();
         changed.set(mark - 1, heapFlag);
         return Optional.of(changed);
     }

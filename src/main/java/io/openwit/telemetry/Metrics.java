@@ -259,7 +259,7 @@ public final class Metrics {
     public final Gauge memoryLimitBytes = gauge(
             "openwit_memory_limit_bytes", "bytes",
             "Memory that the plan of the process gives to each of its parts",
-            new Label("part", "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql` or `dedup`"));
+            new Label("part", "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup` or `aot`"));
 
     public final Counter auditEvents = counter(
             "openwit_audit_events_total", "events",

@@ -23,7 +23,7 @@ class ScriptTest {
                 case $word in
                     -XX:AOTConfiguration=*) [ -n "${FAIL:-}" ] || : >"$(dirname "${word#*=}")/trained"; echo noise ;;
                     -XX:AOTCache=*/training/*) echo classes >"${word#*=}" ;;
-                    --print-heap) echo -Xmx896m ;;
+                    --print-heap) echo -Xmx896m ${PLAN:-} ;;
                 esac
             done
             """;
@@ -58,6 +58,17 @@ class ScriptTest {
         environment.put("OPENWIT_JAVA_OPTS", "-Xms800m");
 
         assertThat(jvms("run").getLast()).containsSubsequence("-Xmx896m", "-Xms800m").doesNotContain("provisional");
+    }
+
+    @Test
+    void aNodeWhosePlanHasNoRoomStartsWithoutTheCache() throws Exception {
+        run("prepare");
+        assertThat(jvms("run").getLast()).contains("provisional " + USES_CACHE);
+
+        environment.put("OPENWIT_JAVA_OPTS", "-Xms800m");
+        assertThat(jvms("run").getLast()).contains(USES_CACHE);
+        environment.put("PLAN", "-Dopenwit.aot=no-room");
+        assertThat(jvms("run").getLast()).contains("-Xmx896m").doesNotContain(USES_CACHE);
     }
 
     @Test

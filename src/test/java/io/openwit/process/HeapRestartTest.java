@@ -53,7 +53,16 @@ class HeapRestartTest {
 
     @Test
     void aProcessThatHasThePlannedHeapStartsOnce() {
-        assertThat(HeapRestart.withHeap(List.of("java", "-Xmx448m", HeapRestart.MARK, "run"), "-Xmx448m")).isEmpty();
+        assertThat(HeapRestart.asPlanned(List.of("java", "-Xmx448m", HeapRestart.MARK, "run"), "-Xmx448m", false))
+                .isEmpty();
+    }
+
+    @Test
+    void theAotCacheStaysOnlyIfThePlanHasRoomForIt() {
+        List<String> command = List.of("java", "-Xmx448m", HeapRestart.MARK, "-XX:AOTCache=a", "run");
+
+        assertThat(HeapRestart.asPlanned(command, "-Xmx448m", true)).isEmpty();
+        assertThat(HeapRestart.asPlanned(command, "-Xmx448m", false)).contains(List.of("java", "-Xmx448m", "run"));
     }
 
     static final class Planner {
@@ -63,7 +72,7 @@ class HeapRestartTest {
             if (HeapRestart.isProvisional()) {
                 // The search opens all jars.
                 var _ = ClassLoader.getSystemResource("missing");
-                HeapRestart.ensure("-Xmx96m");
+                HeapRestart.ensure("-Xmx96m", true);
             }
             System.out.println(ProcessHandle.current().pid() + " "
                     + ManagementFactory.getRuntimeMXBean().getInputArguments() + " " + List.of(arguments));
@@ -108,7 +117,7 @@ class HeapRestartTest {
             }));
             System.out.println("started");
             if (caught.await(1, TimeUnit.MINUTES)) {
-                HeapRestart.ensure("-Xmx96m");
+                HeapRestart.ensure("-Xmx96m", true);
             }
         }
     }

@@ -28,7 +28,13 @@ public record MemoryPlan(
     /// Code, classes, stacks and the tables of the garbage collector, measured at full load.
     private static final long JVM_BYTES = 150 * MIB;
 
-    /// Buffers for files and connections, besides the messages that arrive over gRPC.
+    /// What a JVM with the AOT cache takes more: it reads all classes of the cache, and not only those that it uses.
+    private static final long AOT_BYTES = 44 * MIB;
+
+    private static final String AOT = "aot";
+
+    /// Buffers for files and connections, besides the messages that arrive over gRPC. HTTP connections that stall take
+    /// up to a third of this.
     private static final long BUFFER_BYTES = 48 * MIB;
 
     /// Records that librdkafka has fetched ahead: `queued.max.messages.kbytes`.
@@ -76,7 +82,8 @@ public record MemoryPlan(
             parts.put("sql", sql);
         }
         // A larger heap than planned was set with -Xmx. It must not take the memory of the dedup windows.
-        long left = ceiling - sum(parts) + Math.max(0, heapBytes - heapBytes(config, ceiling));
+        long raised = Math.max(0, heapBytes - heapBytes(config, ceiling));
+        long left = ceiling - sum(parts) + raised;
         int power = LARGEST_WINDOW;
         while (power > SMALLEST_WINDOW && windowBytes(1 << power, 1 << power - 1) > left) {
             power--;
@@ -86,12 +93,11 @@ public record MemoryPlan(
         if (role.hasIngest() && config.get(ConfigKeys.DEDUP_ENABLED)) {
             parts.put("dedup", windowBytes(rows, requests));
         }
+        // The cache only saves time, so it takes nothing from the other parts.
+        if (sum(parts) + AOT_BYTES <= ceiling + raised) {
+            parts.put(AOT, AOT_BYTES);
+        }
         return new MemoryPlan(ceiling, parts, rows, requests, sql);
-    }
-
-    /// The JVM flag for the heap of a node with this configuration: `-Xmx448m`.
-    public static String heapFlag(Config config) {
-        return "-Xmx" + of(config, ContainerMemory.limitBytes()).heapBytes() / MIB + "m";
     }
 
     /// The plan for this process.
@@ -140,6 +146,16 @@ public record MemoryPlan(
 
     long heapBytes() {
         return parts.getOrDefault("heap", 0L);
+    }
+
+    /// The JVM flag for the heap: `-Xmx448m`.
+    public String heapFlag() {
+        return "-Xmx" + heapBytes() / MIB + "m";
+    }
+
+    /// Without room, the node starts without the AOT cache.
+    public boolean hasRoomForAotCache() {
+        return parts.containsKey(AOT);
     }
 
     public long sumBytes() {

@@ -37,6 +37,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final ConnectionLoop loop;
     private final String address;
     private final CountedConnection counted = new CountedConnection();
+    private final Leftovers leftovers = new Leftovers();
     private final long openedNanos;
     private long activeNanos;
     private @Nullable SslHandler tls;
@@ -67,7 +68,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         channel.pipeline().addLast(this);
         if (encryption.isPresent()) {
             tls = encryption.get().addTo(channel);
-            tls.setCumulator(Leftovers.CUMULATOR);
+            tls.setCumulator(leftovers);
         }
         channel.pipeline().addLast(new Choice());
     }
@@ -87,6 +88,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     CountedConnection counted() {
         return counted;
+    }
+
+    Leftovers leftovers() {
+        return leftovers;
     }
 
     Peer peer(RequestHead head) {
@@ -140,6 +145,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             context.fireChannelRead(Leftovers.SHRINK);
         }
         context.fireChannelReadComplete();
+        loop.leftoverLimit().hold(this, leftovers.takeCount());
     }
 
     /// Waits for the first bytes, and replaces itself by the handler of their protocol.

@@ -35,6 +35,7 @@ final class ConnectionLoop {
     private final HttpExportHandler exports;
     private final Clocks clocks;
     private final BooleanSupplier isCrowded;
+    private final LeftoverLimit leftoverLimit;
     private final long requestNanos;
     private final long idleNanos;
     private final AnswerBytes answers;
@@ -43,7 +44,10 @@ final class ConnectionLoop {
     private int lingeringStreams;
 
     /// @param isCrowded whether the door has its maximum of connections
-    ConnectionLoop(HttpConfig config, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded) {
+    ConnectionLoop(
+            HttpConfig config, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded,
+            LeftoverLimit leftoverLimit) {
+        this.leftoverLimit = leftoverLimit;
         this.exports = exports;
         this.clocks = clocks;
         this.isCrowded = isCrowded;
@@ -63,6 +67,7 @@ final class ConnectionLoop {
         connections.add(connection);
         connection.channel().closeFuture().addListener(_ -> {
             connections.remove(connection);
+            leftoverLimit.release(connection);
             connection.counted().close();
         });
     }
@@ -99,6 +104,10 @@ final class ConnectionLoop {
 
     void endLingering() {
         lingeringStreams--;
+    }
+
+    LeftoverLimit leftoverLimit() {
+        return leftoverLimit;
     }
 
     HttpExportHandler exports() {

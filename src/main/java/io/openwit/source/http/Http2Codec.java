@@ -44,7 +44,7 @@ final class Http2Codec extends Http2ConnectionHandler {
             Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings,
             ClientConnection client) {
         super(decoder, encoder, settings);
-        setCumulator(Leftovers.CUMULATOR);
+        setCumulator(client.leftovers());
         this.client = client;
     }
 

@@ -72,7 +72,7 @@ public final class OtlpHttpServer implements AutoCloseable {
     ///
     /// @throws IOException the address cannot be bound; the message names it
     public void start() throws IOException {
-        EventLoopGroup group = new MultiThreadIoEventLoopGroup(
+        MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
                 new DefaultThreadFactory("otlp-http", true),
                 NioIoHandler.newFactory());
@@ -97,10 +97,11 @@ public final class OtlpHttpServer implements AutoCloseable {
         listening = bind.channel();
     }
 
-    private ChannelHandler connections(EventLoopGroup group) {
+    private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
         Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
-            ConnectionLoop loop = new ConnectionLoop(config, exports, clocks, limit::isReached);
+            LeftoverLimit leftovers = new LeftoverLimit(LeftoverLimit.DOOR_BYTES / group.executorCount());
+            ConnectionLoop loop = new ConnectionLoop(config, exports, clocks, limit::isReached, leftovers);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }

@@ -40,6 +40,16 @@ class MemoryPlanTest {
     }
 
     @Test
+    void theAotCacheGetsOnlyMemoryThatNoOtherPartNeeds() throws ConfigException {
+        MemoryPlan tight = plan(List.of("memory.max_memory_gb=1"));
+
+        assertThat(tight.hasRoomForAotCache()).isFalse();
+        assertThat(tight.dedupRows()).isEqualTo(1 << 19);
+        assertThat(List.of(plan(List.of()), plan(INGEST), plan(List.of("handoff.flight.endpoint=grpc://storage:9401"))))
+                .allMatch(plan -> plan.hasRoomForAotCache() && plan.fits());
+    }
+
+    @Test
     void theDefaultFollowsTheContainer() throws ConfigException {
         Config config = read(List.of());
 

@@ -7,8 +7,11 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.source.DoorFixture;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,11 +31,41 @@ class ConnectionLimitTest {
         }
     }
 
+    @Test
+    void theOldestOfTooManyConnectionsThatStallWithinAFrameIsClosed() throws Exception {
+        byte[] start = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(US_ASCII);
+        byte[] partOfFrame = Arrays.copyOf(new byte[] {0, 0x40, 0, 0x20}, 16 << 10);
+        List<Socket> stalled = new ArrayList<>();
+        try (DoorFixture door = new DoorFixture();
+                OtlpHttpServer server = server(door, 4096);
+                Socket idle = answered(server)) {
+            while (stalled.size() < LeftoverLimit.DOOR_BYTES / partOfFrame.length * 5 / 4) {
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                stalled.add(socket);
+                socket.getOutputStream().write(start);
+                socket.getOutputStream().write(partOfFrame);
+            }
+
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> stalled.stream().limit(8).anyMatch(ConnectionLimitTest::isClosedByServer));
+            idle.getOutputStream().write("GET / HTTP/1.1\r\nConnection: close\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
+            assertThat(idle.getInputStream().readAllBytes()).asString(US_ASCII).contains("Connection: close");
+        } finally {
+            for (Socket socket : stalled) {
+                socket.close();
+            }
+        }
+    }
+
     private static OtlpHttpServer serverOfTwo(DoorFixture door) throws IOException {
+        return server(door, 2);
+    }
+
+    private static OtlpHttpServer server(DoorFixture door, int maxConnections) throws IOException {
         Duration never = Duration.ofMinutes(5);
         OtlpHttpServer server = new OtlpHttpServer(
                 new HttpConfig("127.0.0.1", 0, 10, never, never, 1 << 20, List.of()),
-                door.gateway, door.telemetry, door.clocks, door.virtualThreads, 2);
+                door.gateway, door.telemetry, door.clocks, door.virtualThreads, maxConnections);
         server.start();
         return server;
     }
