@@ -19,9 +19,10 @@ public final class NettyTls {
 
     /// Adds TLS at the end of the pipeline of a new connection. The caller limits the time of the handshake.
     public SslHandler addTo(Channel channel) {
-        SslHandler tls = context.newHandler(channel.alloc(), computations);
+        HandshakeTasks tasks = new HandshakeTasks(channel, computations);
+        SslHandler tls = context.newHandler(channel.alloc(), tasks);
         tls.setHandshakeTimeoutMillis(0);
-        channel.pipeline().addLast(tls);
+        channel.pipeline().addLast(tasks, tls);
         NettyLink link = new NettyLink(channel, channel.remoteAddress());
         // Netty calls this before it passes on any bytes of a request.
         tls.handshakeFuture().addListener(handshake -> {

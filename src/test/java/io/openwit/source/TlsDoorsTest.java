@@ -36,6 +36,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,6 +170,16 @@ class TlsDoorsTest {
 
             assertThat(new String(answer, US_ASCII)).isEqualTo("HTTP/1.1 200");
             assertThat(behind.telemetry.metrics().unacknowledgedRequests.get()).isZero();
+        }
+    }
+
+    /// The end of the input arrives while the server is still checking the client's last message of the handshake.
+    @RepeatedTest(5)
+    void aClientThatClosesItsSideRightAfterTheHandshakeIsAnswered() throws Exception {
+        try (SSLSocket socket = post("TLSv1.3")) {
+            socket.shutdownOutput();
+
+            assertThat(socket.getInputStream().readAllBytes()).asString(US_ASCII).startsWith("HTTP/1.1 200");
         }
     }
 
