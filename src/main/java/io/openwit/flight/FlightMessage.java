@@ -1,24 +1,19 @@
 package io.openwit.flight;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.grpc.Detachable;
-import io.grpc.Drainable;
 import io.grpc.HasByteBuffer;
 import io.grpc.KnownLength;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
-/// One `FlightData` message, made here to be sent or read from the network.
+/// One `FlightData` message, as storage receives it. [FlightWriter] writes such messages.
 ///
 /// ```
 /// field 1     flight_descriptor { type = PATH, path = [signal] }   on the first message of a stream
@@ -28,77 +23,33 @@ import java.util.List;
 /// ```
 ///
 /// Design note: this is no generated class, because such a class would copy the body once more, and a body may have
-/// megabytes. Here it goes straight from the sealed rows to the socket, and from the network to where [#copyBody] puts
-/// it.
+/// megabytes. Here it goes straight from the network to where [#copyBody] puts it.
 ///
 /// Source: `Flight.proto` of Apache Arrow.
 public final class FlightMessage implements PutMessage {
-    private static final int DESCRIPTOR = 1;
-    private static final int HEADER = 2;
-    private static final int APP_METADATA = 3;
-    private static final int BODY = 1000;
+    static final int DESCRIPTOR = 1;
+    static final int HEADER = 2;
+    static final int APP_METADATA = 3;
+    static final int BODY = 1000;
 
-    private static final int DESCRIPTOR_TYPE = 1;
-    private static final int DESCRIPTOR_PATH = 3;
-    private static final int PATH = 1;
+    static final int DESCRIPTOR_PATH = 3;
 
     private static final byte[] NONE = {};
-    private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0);
     private static final int COPY_BYTES = 64 << 10;
-
-    /// A body is passed to gRPC in pieces of this size at most, because gRPC takes only arrays.
-    private static final int DRAIN_BYTES = 4 << 10;
-
-    /// Room for the descriptor, tags and lengths.
-    private static final int HEAD_BUFFER_BYTES = 64;
 
     private final List<String> path;
     private final byte[] header;
     private final byte[] appMetadata;
     private final int bodyBytes;
-
-    /// What a message that was made here has before the bytes of its body; empty in a received one.
-    private final byte[] head;
-
-    /// The body of a message that was made here; empty in a received one.
-    private final ByteBuffer ownBody;
-
-    /// The body of a received message; empty in one that was made here.
     private final InputStream receivedBody;
 
-    private volatile boolean taken;
-
-    /// Makes the first message of a stream.
+    /// Makes the first message of a stream to the storage of this process.
     ///
     /// @param schema the schema message's flatbuffer
     public static FlightMessage schema(String path, ByteBuffer schema) {
-        return new FlightMessage(List.of(path), schema, NONE, NO_BODY);
-    }
-
-    /// Makes a dictionary batch.
-    ///
-    /// @param body borrowed until [#isTaken]
-    public static FlightMessage dictionary(ByteBuffer header, ByteBuffer body) {
-        return new FlightMessage(List.of(), header, NONE, body);
-    }
-
-    /// Makes a record batch.
-    ///
-    /// @param body borrowed until [#isTaken]
-    /// @param appMetadata as [BatchMetadata#json] writes it
-    public static FlightMessage record(ByteBuffer header, ByteBuffer body, byte[] appMetadata) {
-        return new FlightMessage(List.of(), header, appMetadata, body);
-    }
-
-    private FlightMessage(List<String> path, ByteBuffer flatbuffer, byte[] appMetadata, ByteBuffer body) {
-        this.path = path;
-        header = new byte[flatbuffer.remaining()];
-        flatbuffer.duplicate().get(header);
-        this.appMetadata = appMetadata;
-        bodyBytes = body.remaining();
-        head = encodeHead();
-        ownBody = body;
-        receivedBody = InputStream.nullInputStream();
+        byte[] header = new byte[schema.remaining()];
+        schema.duplicate().get(header);
+        return new FlightMessage(List.of(path), header, NONE, InputStream.nullInputStream(), 0);
     }
 
     private FlightMessage(List<String> path, byte[] header, byte[] appMetadata, InputStream body, int bodyBytes) {
@@ -106,8 +57,6 @@ public final class FlightMessage implements PutMessage {
         this.header = header;
         this.appMetadata = appMetadata;
         this.bodyBytes = bodyBytes;
-        head = NONE;
-        ownBody = NO_BODY;
         receivedBody = body;
     }
 
@@ -200,7 +149,7 @@ public final class FlightMessage implements PutMessage {
         return bodyBytes;
     }
 
-    /// Copies the body of a received message. It can be copied once.
+    /// Copies the body. It can be copied once.
     ///
     /// @param target has room for [#bodyBytes]
     public void copyBody(ByteBuffer target) throws IOException {
@@ -233,88 +182,5 @@ public final class FlightMessage implements PutMessage {
     @Override
     public void close() throws IOException {
         receivedBody.close();
-    }
-
-    /// The bytes of a message that was made here, as gRPC takes them.
-    public InputStream stream() {
-        return new Bytes();
-    }
-
-    /// How many bytes [#stream] has.
-    @Override
-    public int bytes() {
-        return head.length + bodyBytes;
-    }
-
-    /// Whether gRPC has taken a message that was made here, so that its body may be overwritten. Thread-safe.
-    @Override
-    public boolean isTaken() {
-        return taken;
-    }
-
-    private byte[] encodeHead() {
-        byte[] bytes = new byte[header.length + appMetadata.length + HEAD_BUFFER_BYTES];
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        try {
-            for (String name : path) {
-                out.writeTag(DESCRIPTOR, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-                out.writeUInt32NoTag(CodedOutputStream.computeEnumSize(DESCRIPTOR_TYPE, PATH)
-                        + CodedOutputStream.computeStringSize(DESCRIPTOR_PATH, name));
-                out.writeEnum(DESCRIPTOR_TYPE, PATH);
-                out.writeString(DESCRIPTOR_PATH, name);
-            }
-            out.writeByteArray(HEADER, header);
-            if (appMetadata.length > 0) {
-                out.writeByteArray(APP_METADATA, appMetadata);
-            }
-            if (bodyBytes > 0) {
-                out.writeTag(BODY, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-                out.writeUInt32NoTag(bodyBytes);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("the head of a message has no room: path=" + path, e);
-        }
-        return Arrays.copyOf(bytes, out.getTotalBytesWritten());
-    }
-
-    /// gRPC drains a message in one go on its way to the network. Tests read it in pieces.
-    private final class Bytes extends InputStream implements Drainable, KnownLength {
-        private final ByteBuffer headLeft = ByteBuffer.wrap(head);
-        private final ByteBuffer bodyLeft = ownBody.duplicate();
-
-        @Override
-        public int drainTo(OutputStream target) throws IOException {
-            int length = available();
-            target.write(head, headLeft.position(), headLeft.remaining());
-            headLeft.position(head.length);
-            byte[] piece = new byte[Math.min(bodyLeft.remaining(), DRAIN_BYTES)];
-            while (bodyLeft.hasRemaining()) {
-                target.write(piece, 0, read(piece, 0, piece.length));
-            }
-            taken = true;
-            return length;
-        }
-
-        @Override
-        public int available() {
-            return headLeft.remaining() + bodyLeft.remaining();
-        }
-
-        @Override
-        public int read() {
-            ByteBuffer from = headLeft.hasRemaining() ? headLeft : bodyLeft;
-            return from.hasRemaining() ? from.get() & 0xff : -1;
-        }
-
-        @Override
-        public int read(byte[] target, int offset, int length) {
-            ByteBuffer from = headLeft.hasRemaining() ? headLeft : bodyLeft;
-            if (length > 0 && !from.hasRemaining()) {
-                return -1;
-            }
-            int count = Math.min(length, from.remaining());
-            from.get(target, offset, count);
-            return count;
-        }
     }
 }

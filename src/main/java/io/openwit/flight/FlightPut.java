@@ -21,27 +21,64 @@ import java.io.UncheckedIOException;
 public final class FlightPut {
     public static final String SERVICE = GrpcMethod.FLIGHT_PUT.service();
 
+    /// For a server, and for a sender in its process.
     public static final MethodDescriptor<PutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
             new FlightData(), new PutResult())
             .setType(MethodType.BIDI_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
             .build();
 
+    /// For a sender over the network, whose messages are the pieces of [JoinedMessages].
+    public static final MethodDescriptor<InputStream, byte[]> JOINED =
+            METHOD.toBuilder(new Pieces(), new PutResult()).build();
+
     private FlightPut() {}
 
-    private static final class FlightData implements Marshaller<PutMessage> {
+    private static final class Pieces implements Marshaller<InputStream> {
         @Override
-        public InputStream stream(PutMessage message) {
+        public InputStream stream(InputStream piece) {
+            return piece;
+        }
+
+        @Override
+        public InputStream parse(InputStream message) {
+            throw new IllegalStateException("a server has received a piece instead of its messages");
+        }
+    }
+
+    /// Carries a message through the process as an object, and refuses to be read.
+    private static final class Passed extends InputStream implements KnownLength {
+        final PutMessage message;
+
+        Passed(PutMessage message) {
+            this.message = message;
+        }
+
+        /// gRPC counts these bytes to tell whether the call is ready for more.
+        @Override
+        public int available() {
             return switch (message) {
-                case FlightMessage flight -> flight.stream();
-                case WholeBatch batch -> batch.stream();
+                case FlightMessage flight -> flight.header().length + flight.bodyBytes();
+                case WholeBatch batch -> batch.bytes();
             };
         }
 
         @Override
+        public int read() {
+            throw new IllegalStateException("a message for the storage of this process was sent over a network");
+        }
+    }
+
+    private static final class FlightData implements Marshaller<PutMessage> {
+        @Override
+        public InputStream stream(PutMessage message) {
+            return new Passed(message);
+        }
+
+        @Override
         public PutMessage parse(InputStream in) {
-            if (in instanceof WholeBatch.Passed passed) {
-                return passed.batch;
+            if (in instanceof Passed passed) {
+                return passed.message;
             }
             try {
                 return FlightMessage.read(in);

@@ -2,7 +2,6 @@ package io.openwit.handoff;
 
 import io.openwit.columnar.Schemas;
 import io.openwit.flight.BatchMetadata;
-import io.openwit.flight.PutMessage;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.NodeId;
@@ -11,7 +10,6 @@ import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +22,8 @@ final class BatchReader implements AutoCloseable {
     private final long senderEpoch;
     private final UniqueRows uniqueRows = new UniqueRows();
 
-    /// The messages that were made last. They share the rows that the follower lends.
-    private List<PutMessage> lastMessages = List.of();
+    /// Whether the caller still needs the last messages, which share the rows that the follower lends.
+    private boolean isLent;
 
     private final SentRows sentRows;
     private Optional<BatchId> settled = Optional.empty();
@@ -101,11 +99,11 @@ final class BatchReader implements AutoCloseable {
         settledOrigin = Optional.ofNullable(lastStored).flatMap(delivery -> delivery.origin);
     }
 
-    /// Makes messages of the rows, as [SentRows#messages] does.
+    /// Makes messages of the rows, as [SentRows#messages] does. They are valid until [#release].
     ///
     /// @throws IOException the WAL cannot be read; the call may be repeated
     /// @throws MalformedBatchException the rows are not what was sealed
-    List<PutMessage> messages(Frame frame) throws IOException, MalformedBatchException {
+    OutgoingBatch messages(Frame frame) throws IOException, MalformedBatchException {
         BatchMetadata metadata = new BatchMetadata(
                 frame.id(),
                 frame.header().tenant(),
@@ -116,21 +114,22 @@ final class BatchReader implements AutoCloseable {
                 settled,
                 frame.origin(),
                 settledOrigin);
-        lastMessages = sentRows.messages(uniqueRows.of(frame), metadata);
-        return lastMessages;
+        OutgoingBatch messages = sentRows.messages(uniqueRows.of(frame), metadata);
+        isLent = true;
+        return messages;
     }
 
-    /// Forgets the last messages, which are not sent, so that their rows may be overwritten.
-    void drop() {
-        lastMessages = List.of();
+    /// Says that the last messages are not needed any more, so that their rows may be overwritten.
+    void release() {
+        isLent = false;
     }
 
-    /// Keeps the last rows unchanged if gRPC has not taken all messages that share them.
+    /// Keeps the last rows unchanged if their messages are still needed.
     private void leaveLastRows() {
-        if (!lastMessages.stream().allMatch(PutMessage::isTaken)) {
+        if (isLent) {
             follower.leaveRows();
+            isLent = false;
         }
-        lastMessages = List.of();
     }
 
     /// The rows of a batch without duplicates, as an Arrow stream in pieces. If the rows cannot be opened, the pieces

@@ -1,7 +1,5 @@
 package io.openwit.handoff;
 
-import io.openwit.flight.PutMessage;
-import java.util.List;
 import java.util.SequencedCollection;
 
 /// One open [PutStream] of a [Lane], with the times by which a silent endpoint is recognised. Owned by the handoff's
@@ -49,13 +47,11 @@ final class BatchStream {
     }
 
     /// Sends a batch.
-    ///
-    /// @param messages as [SentRows#messages] makes them
-    void send(Delivery delivery, List<PutMessage> messages, long now) {
+    void send(Delivery delivery, OutgoingBatch messages, long now) {
         if (inFlight().isEmpty()) {
             progressAtNanos = now;
         }
-        call.send(delivery.id, delivery, messages);
+        call.send(delivery.idText, delivery, messages);
     }
 
     /// Notes that the endpoint has answered a batch of this stream.

@@ -3,12 +3,17 @@ package io.openwit.handoff;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
 import io.openwit.flight.BatchLookup;
+import io.openwit.flight.JoinedMessages;
 import io.openwit.flight.SenderEpoch;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.Signal;
@@ -38,7 +43,11 @@ final class FlightConnection implements AutoCloseable {
     /// A connection that does not answer a ping for this long is dead.
     private static final long KEEPALIVE_TIMEOUT_SECONDS = 20;
 
+    /// A stream is not ready for more while gRPC holds 1 MiB of it.
+    private static final CallOptions PUT = CallOptions.DEFAULT.withOnReadyThreshold(1 << 20);
+
     private final FlightEndpoint endpoint;
+    private final boolean isInside;
     private final Optional<Path> tokenFile;
     private final Acknowledge acknowledge;
     private final ManagedChannel channel;
@@ -54,18 +63,19 @@ final class FlightConnection implements AutoCloseable {
     /// @param newChannel to the endpoint; owned by this from now on
     FlightConnection(HandoffConfig config, ManagedChannel newChannel) {
         endpoint = config.endpoint();
-        tokenFile = config.inside().isPresent() ? Optional.empty() : config.tokenFile();
+        isInside = config.inside().isPresent();
+        tokenFile = isInside ? Optional.empty() : config.tokenFile();
         acknowledge = config.acknowledge();
         channel = newChannel;
     }
 
     private static ManagedChannel channelTo(FlightEndpoint endpoint, Optional<ClientTls> tls) {
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port());
-        if (endpoint.tls()) {
-            tls.ifPresentOrElse(its -> builder.sslContext(its.forGrpc()), builder::useTransportSecurity);
-        } else {
-            builder.usePlaintext();
-        }
+        ChannelCredentials credentials = endpoint.tls()
+                ? tls.map(its -> NettySslContextChannelCredentials.create(its.forGrpc()))
+                        .orElseGet(TlsChannelCredentials::create)
+                : InsecureChannelCredentials.create();
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
+                endpoint.host(), endpoint.port(), JoinedMessages.unwrapping(credentials));
         // gRPC's own threads only put events into a queue, so they need no executor.
         return builder.directExecutor()
                 .disableRetry()
@@ -91,7 +101,8 @@ final class FlightConnection implements AutoCloseable {
     /// @param events takes what the endpoint says on the stream
     /// @param news called by gRPC's threads when there may be something to do
     <B> PutStream<B> open(Metadata headers, Signal signal, Queue<PutStream.Event<B>> events, Runnable news) {
-        return new PutStream<>(channel, headers, signal, acknowledge, events, news);
+        PutCall call = isInside ? new PutCall.InProcess(channel, PUT) : new PutCall.OverNetwork(channel, PUT);
+        return new PutStream<>(call, headers, signal, acknowledge, events, news);
     }
 
     /// Prepares a call that tells the endpoint this node's epoch.

@@ -198,6 +198,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         try {
             worked |= serveRequests(now);
             worked |= send(now);
+            lanes.flush(); // before the commit, which waits for the disk
             commit(now);
             if (readFailures > 0) {
                 readFailures = 0;
@@ -207,6 +208,8 @@ public final class Handoff implements Stepper, AutoCloseable {
             readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, random);
             telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, endpoint, "the handoff to " + endpoint
                     + " cannot read the WAL, or force its position: " + e.getMessage());
+        } finally {
+            lanes.flush();
         }
         if (!window.full()) {
             refusals.blockedBy(null);

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.flight.PutMessage;
 import io.openwit.handoff.Delivery.InFlight;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.NodeId;
@@ -375,9 +374,8 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
 
     /// Sends a batch on a stream that takes it.
     ///
-    /// @param messages as [SentRows#messages] makes them
     /// @param bytes of the messages
-    void send(BatchStream stream, Delivery delivery, List<PutMessage> messages, int bytes, long now) {
+    void send(BatchStream stream, Delivery delivery, OutgoingBatch messages, int bytes, long now) {
         Lane lane = stream.lane;
         stream.send(delivery, messages, now);
         if (delivery.wasSent()) {
@@ -394,6 +392,15 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);
         if (lane.isAlone || stream.sent() >= config.streamBatches()) {
             askForAnswers(stream, now);
+        }
+    }
+
+    /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
+    void flush() {
+        for (Lane lane : lanes) {
+            for (BatchStream stream : lane.streams()) {
+                stream.call().flush();
+            }
         }
     }
 

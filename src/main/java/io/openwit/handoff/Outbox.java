@@ -1,7 +1,6 @@
 package io.openwit.handoff;
 
 import io.openwit.fairness.FairTurns;
-import io.openwit.flight.PutMessage;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.telemetry.SpanAttribute;
@@ -9,7 +8,6 @@ import io.openwit.telemetry.Stage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Frame;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
@@ -46,9 +44,7 @@ final class Outbox {
     private boolean passedOver;
 
     /// A batch that is read and ready to be sent.
-    ///
-    /// @param messages as [SentRows#messages] makes them
-    record Prepared(Delivery delivery, Lane lane, List<PutMessage> messages, int bytes, long sinceNanos) {}
+    record Prepared(Delivery delivery, Lane lane, OutgoingBatch messages, int bytes, long sinceNanos) {}
 
     /// @param share the batches that go to this endpoint
     Outbox(
@@ -89,12 +85,13 @@ final class Outbox {
         return prepared;
     }
 
-    /// Forgets the prepared batch, which is being sent.
+    /// Forgets the prepared batch. The caller sends it before it calls this outbox again.
     void sent() {
         if (prepared != null) {
             turns.began(prepared.delivery.turn);
         }
         prepared = null;
+        reader.release();
     }
 
     /// Lets the prepared batch wait in its lane again.
@@ -102,7 +99,7 @@ final class Outbox {
         Prepared before = prepared;
         if (before != null) {
             prepared = null;
-            reader.drop();
+            reader.release();
             before.lane.await(before.delivery);
         }
     }
@@ -237,12 +234,12 @@ final class Outbox {
         try (Telemetry.Timing _ =
                 telemetry.begin(Stage.PLAN).with(SpanAttribute.BATCH_ID, delivery.idText).with(SpanAttribute.SIGNAL,
                         lane.signal.label())) {
-            List<PutMessage> messages = reader.messages(frame);
+            OutgoingBatch messages = reader.messages(frame);
             lane.take(delivery, new Delivery.Held());
             if (lane.isAlone) {
                 delivery.history.sentAlone(frame.header().tenant());
             }
-            int bytes = messages.stream().mapToInt(PutMessage::bytes).sum();
+            int bytes = messages.bytes();
             return new Prepared(delivery, lane, messages, bytes, now);
         } catch (MalformedBatchException e) {
             if (letters.hasRoom()) {

@@ -2,17 +2,11 @@ package io.openwit.handoff;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.columnar.Schemas;
-import io.openwit.flight.FlightMessage;
-import io.openwit.flight.FlightPut;
-import io.openwit.flight.PutMessage;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
-import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,11 +23,11 @@ import java.util.SequencedMap;
 ///
 /// @param <B> what the owner keeps of a batch while it is in flight
 final class PutStream<B> {
-    /// Bytes that gRPC holds before [#ready] is false.
-    static final int READY_THRESHOLD_BYTES = 1 << 20;
-
     /// Answers that may wait in the queue. gRPC asks the endpoint for more when some are taken.
     static final int MAX_WAITING_ANSWERS = 1024;
+
+    /// gRPC is asked for this many answers at a time, because each request wakes its thread.
+    private static final int ANSWERS_PER_REQUEST = MAX_WAITING_ANSWERS / 4;
 
     /// What the endpoint said.
     sealed interface Event<B> {
@@ -48,7 +42,7 @@ final class PutStream<B> {
 
     private final Signal signal;
     private final Acknowledge acknowledge;
-    private final ClientCall<PutMessage, byte[]> call;
+    private final PutCall call;
 
     /// By batch id, in the order in which the batches were sent.
     private final SequencedMap<String, B> inFlight = new LinkedHashMap<>();
@@ -56,11 +50,14 @@ final class PutStream<B> {
     private int sent;
     private boolean finishing;
 
+    /// Answers that were taken, and for which gRPC has not been asked for new ones yet.
+    private int takenAnswers;
+
     /// Opens the stream.
     ///
     /// @param news called by gRPC's threads after an event, and when [#ready] becomes true
     PutStream(
-            Channel channel,
+            PutCall call,
             Metadata headers,
             Signal signal,
             Acknowledge acknowledge,
@@ -68,8 +65,8 @@ final class PutStream<B> {
             Runnable news) {
         this.signal = signal;
         this.acknowledge = acknowledge;
-        call = channel.newCall(FlightPut.METHOD, CallOptions.DEFAULT.withOnReadyThreshold(READY_THRESHOLD_BYTES));
-        call.start(
+        this.call = call;
+        call.grpc().start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(byte[] appMetadata) {
@@ -89,26 +86,31 @@ final class PutStream<B> {
                     }
                 },
                 headers);
-        call.request(MAX_WAITING_ANSWERS);
+        call.grpc().request(MAX_WAITING_ANSWERS);
     }
 
     /// Whether a message would go to the network soon.
     boolean ready() {
-        return call.isReady();
+        return call.grpc().isReady();
     }
 
-    /// Sends a batch, and the schema before the first one.
+    /// Sends a batch, and the schema before the first one. Its last bytes may wait for [#flush].
     ///
-    /// @param messages as [SentRows#messages] makes them
-    void send(BatchId id, B batch, List<PutMessage> messages) {
+    /// @param messages borrowed until this returns
+    void send(String id, B batch, OutgoingBatch messages) {
         if (sent == 0) {
             // Flight takes the schema message's flatbuffer without its marker and length.
             ByteBuffer schema = ByteBuffer.wrap(Schemas.schemaMessage(signal));
-            call.sendMessage(FlightMessage.schema(signal.label(), schema.slice(8, schema.remaining() - 8)));
+            call.sendSchema(signal.label(), schema.slice(8, schema.remaining() - 8));
         }
         sent++;
-        inFlight.put(id.toString(), batch);
-        messages.forEach(call::sendMessage);
+        inFlight.put(id, batch);
+        call.send(messages);
+    }
+
+    /// Passes the bytes that wait to gRPC. The owner calls this before it waits for anything.
+    void flush() {
+        call.flush();
     }
 
     /// Finds out which batches the endpoint has, and forgets them. With [Acknowledge#PER_BATCH] a PutResult names one.
@@ -118,7 +120,10 @@ final class PutStream<B> {
     List<B> taken(Event<B> event) throws IOException {
         return switch (event) {
             case Event.Answered<B>(_, byte[] appMetadata) -> {
-                call.request(1);
+                if (++takenAnswers == ANSWERS_PER_REQUEST) {
+                    call.grpc().request(takenAnswers);
+                    takenAnswers = 0;
+                }
                 yield acknowledge == Acknowledge.PER_STREAM ? List.of() : List.of(answered(appMetadata));
             }
             case Event.Ended<B>(_, Status status) -> {
@@ -157,7 +162,8 @@ final class PutStream<B> {
     void finish() {
         if (!finishing) {
             finishing = true;
-            call.halfClose();
+            call.flush();
+            call.grpc().halfClose();
         }
     }
 
@@ -166,6 +172,6 @@ final class PutStream<B> {
     }
 
     void cancel(String why) {
-        call.cancel(why, null);
+        call.cancel(why);
     }
 }

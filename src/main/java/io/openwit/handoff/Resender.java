@@ -3,7 +3,6 @@ package io.openwit.handoff;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.flight.BatchMetadata;
-import io.openwit.flight.PutMessage;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
@@ -57,8 +56,7 @@ public final class Resender implements AutoCloseable {
         void answered(BatchId id) throws IOException;
     }
 
-    /// @param messages as [SentRows#messages] makes them
-    private record Sent(BatchId id, Signal signal, List<PutMessage> messages, int bytes) {}
+    private record Sent(BatchId id, Signal signal, OutgoingBatch messages, int bytes) {}
 
     /// @throws IOException the token file cannot be read
     public Resender(HandoffConfig config, Clocks clocks) throws IOException {
@@ -104,8 +102,8 @@ public final class Resender implements AutoCloseable {
                 Optional.empty(),
                 origin,
                 Optional.empty());
-        List<PutMessage> flight = sentRows.messages(messages, metadata);
-        Sent batch = new Sent(id, signal, flight, flight.stream().mapToInt(PutMessage::bytes).sum());
+        OutgoingBatch flight = sentRows.messages(messages, metadata);
+        Sent batch = new Sent(id, signal, flight, flight.bytes());
         await(() -> !isFinishing(signal)
                 && (inFlightBytes == 0 || inFlightBytes + batch.bytes <= config.maxInFlightBytes()));
         put(batch);
@@ -141,7 +139,8 @@ public final class Resender implements AutoCloseable {
             heardAtNanos = clocks.monotonicNanos();
         }
         inFlightBytes += batch.bytes;
-        stream.send(batch.id, batch, batch.messages);
+        stream.send(batch.id.toString(), batch, batch.messages);
+        stream.flush();
         if (config.acknowledge() == Acknowledge.PER_STREAM && stream.sent() >= config.streamBatches()) {
             stream.finish();
         }

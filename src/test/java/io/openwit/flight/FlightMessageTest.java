@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnknownFieldSet.Field;
-import io.grpc.Drainable;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.arrow.flight.impl.Flight.FlightData;
 import org.apache.arrow.flight.impl.Flight.FlightDescriptor;
 import org.apache.arrow.flight.impl.Flight.FlightDescriptor.DescriptorType;
@@ -28,31 +28,34 @@ class FlightMessageTest {
         Arrays.fill(BODY, (byte) 7);
     }
 
+    private final List<byte[]> written = new ArrayList<>();
+    private final SplitMessages split = new SplitMessages();
+    private final JoinedMessages joined = new JoinedMessages(piece -> written.addAll(split.add(piece)));
+    private final FlightWriter writer = new FlightWriter(joined);
+
     @Test
-    void aSchemaHasTheBytesThatArrowGives() throws IOException {
-        FlightMessage message = FlightMessage.schema("logs", ByteBuffer.wrap(HEADER));
+    void aSchemaHasTheBytesThatArrowGives() {
+        writer.schema("logs", ByteBuffer.wrap(HEADER));
+        joined.flush();
 
         byte[] expected = FlightData.newBuilder()
                 .setFlightDescriptor(FlightDescriptor.newBuilder().setType(DescriptorType.PATH).addPath("logs"))
                 .setDataHeader(ByteString.copyFrom(HEADER))
                 .build()
                 .toByteArray();
-        assertThat(message.stream().readAllBytes()).isEqualTo(expected);
-        assertThat(message.bytes()).isEqualTo(expected.length);
+        assertThat(written).containsExactly(expected);
     }
 
     @Test
-    void aRecordBatchHasTheBytesThatArrowGives() throws IOException {
+    void aRecordBatchHasTheBytesThatArrowGives() {
         ByteBuffer direct = ByteBuffer.allocateDirect(BODY.length).put(BODY).flip();
-        FlightMessage message = FlightMessage.record(ByteBuffer.wrap(HEADER), direct, METADATA);
-        ByteArrayOutputStream drained = new ByteArrayOutputStream();
 
-        assertThat(message.isTaken()).isFalse();
-        int length = ((Drainable) message.stream()).drainTo(drained);
+        writer.data(ByteBuffer.wrap(HEADER), ByteBuffer.wrap(METADATA), direct);
+        joined.flush();
 
-        assertThat(drained.toByteArray()).isEqualTo(recordBatch().toByteArray());
-        assertThat(length).isEqualTo(drained.size()).isEqualTo(message.bytes());
-        assertThat(message.isTaken()).isTrue();
+        assertThat(written).containsExactly(recordBatch().toByteArray());
+        assertThat(FlightWriter.dataBytes(ByteBuffer.wrap(HEADER), ByteBuffer.wrap(METADATA), direct))
+                .isEqualTo(written.getFirst().length);
     }
 
     @Test

@@ -5,9 +5,9 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.openwit.flight.SplitMessages;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -29,6 +29,7 @@ final class SimulatedStream<Q, A> extends ClientCall<Q, A> {
     private final SimulatedStorage storage;
     private final Random random;
 
+    private final SplitMessages split = new SplitMessages();
     private final Deque<FlightData> underway = new ArrayDeque<>();
 
     /// Batches that storage has written but not forced.
@@ -68,8 +69,10 @@ final class SimulatedStream<Q, A> extends ClientCall<Q, A> {
         if (listener.isEmpty()) {
             return; // gRPC behaves in the same way.
         }
-        try (InputStream in = method.streamRequest(message)) {
-            underway.add(FlightData.parseFrom(in));
+        try {
+            for (byte[] each : split.add(method.streamRequest(message))) {
+                underway.add(FlightData.parseFrom(each));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException("this is no FlightData", e);
         }

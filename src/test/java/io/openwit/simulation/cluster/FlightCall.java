@@ -8,22 +8,22 @@ import io.grpc.Status;
 import io.openwit.flight.FlightMessage;
 import io.openwit.flight.FlightPut;
 import io.openwit.flight.PutMessage;
+import io.openwit.flight.SplitMessages;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /// A `DoPut` call from a real handoff to the real Flight service. Messages keep their order. The call breaks with the
 /// first message that finds the link down, and when storage ends.
-final class FlightCall extends ClientCall<PutMessage, byte[]> {
+final class FlightCall extends ClientCall<InputStream, byte[]> {
     private final SimulatedProcess sender;
     private final StorageMachine storage;
     private final SimulatedProcess receiver;
     private final BooleanSupplier isLinkUp;
     private final Runnable news;
     private final Duration latency;
+    private final SplitMessages split = new SplitMessages();
 
     private Listener<byte[]> client;
     private ServerCall.Listener<PutMessage> server = new ServerCall.Listener<>() {};
@@ -60,16 +60,13 @@ final class FlightCall extends ClientCall<PutMessage, byte[]> {
     public void request(int messages) {}
 
     @Override
-    public void sendMessage(PutMessage message) {
-        try (InputStream in = FlightPut.METHOD.streamRequest(message)) {
-            byte[] bytes = in.readAllBytes();
+    public void sendMessage(InputStream piece) {
+        for (byte[] bytes : split.add(piece)) {
             toStorage(() -> {
                 PutMessage arrived = FlightPut.METHOD.parseRequest(new ByteArrayInputStream(bytes));
                 storage.receives((FlightMessage) arrived);
                 server.onMessage(arrived);
             });
-        } catch (IOException e) {
-            throw new UncheckedIOException("a message in memory cannot be read", e);
         }
     }
 
