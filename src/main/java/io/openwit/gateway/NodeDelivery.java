@@ -12,6 +12,7 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.QueuedConsumer;
 import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
@@ -23,8 +24,8 @@ import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Delivers sealed batches to their ingest nodes, each on its own virtual thread, and passes the outcome to the
-/// requests in the batch. Thread-safe.
+/// Delivers sealed batches to their ingest nodes, and passes the outcome to the requests in the batch. Each batch has a
+/// virtual thread, unless a [QueuedConsumer] accepts it at the first attempt. Thread-safe.
 ///
 /// The permits of unanswered requests limit the batches in flight. If a node is unavailable, its batch is offered to
 /// another node, or to the same one again, up to [GatewayConfig#sendAttempts] times in total. The first node may have
@@ -68,11 +69,61 @@ final class NodeDelivery {
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
-        try {
-            virtualThreads.execute(() -> settle(key, parts, offer(key, batch, OpenBatch.rowsOf(parts))));
-        } catch (RejectedExecutionException e) {
-            settle(key, parts, new Unavailable("the gateway is stopping"));
+        DeliveryAttempts attempts = new DeliveryAttempts(key, config.sendAttempts(), refusals, clocks);
+        Route to = attempts.next(routes.get()).orElseThrow();
+        if (!to.name().equals(key.route().name())) {
+            metrics.reroutes.labelValues("node_out").inc();
         }
+        Underway underway = new Underway(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
+        if (to.node() instanceof QueuedConsumer queue) {
+            submit(queue, underway);
+        } else {
+            onThread(underway, () -> end(underway, consume(to, underway)));
+        }
+    }
+
+    /// A batch that is being delivered.
+    ///
+    /// @param first the node of the first attempt
+    private record Underway(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts, Route first) {}
+
+    private void submit(QueuedConsumer queue, Underway underway) {
+        try {
+            queue.submit(underway.batch, outcome -> answered(underway, outcome));
+        } catch (RuntimeException | Error e) {
+            answered(underway, failed(underway.first, underway, e));
+        }
+    }
+
+    /// Runs on a thread of the ingest node, so it neither waits nor throws.
+    private void answered(Underway underway, Outcome answer) {
+        try {
+            Outcome outcome = checked(underway.first, underway, answer);
+            if (outcome instanceof Accepted) {
+                end(underway, outcome);
+            } else {
+                onThread(underway, () -> end(underway, outcome));
+            }
+        } catch (RuntimeException | Error e) {
+            LOG.log(Level.SEVERE, "requests not answered: node=" + underway.first + " rows=" + underway.rows, e);
+        }
+    }
+
+    private void onThread(Underway underway, Runnable delivery) {
+        try {
+            virtualThreads.execute(delivery);
+        } catch (RejectedExecutionException e) {
+            settle(underway.key, underway.parts, new Unavailable("the gateway is stopping"));
+        }
+    }
+
+    /// Makes further attempts if the first one has failed, and answers the requests.
+    private void end(Underway underway, Outcome first) {
+        if (first instanceof Accepted) {
+            // After a failure, an earlier call may still read the memory, so it cannot be reused.
+            buffers.give(underway.batch.rows().array());
+        }
+        settle(underway.key, underway.parts, retry(underway, first));
     }
 
     /// Counts the rows of a batch by their outcome, then answers its requests.
@@ -106,21 +157,13 @@ final class NodeDelivery {
                 : ofBatch;
     }
 
-    private Outcome offer(Key key, Batch batch, int rows) {
-        DeliveryAttempts attempts = new DeliveryAttempts(key, config.sendAttempts(), refusals, clocks);
-        Route to = attempts.next(routes.get()).orElseThrow();
-        if (!to.name().equals(key.route().name())) {
-            metrics.reroutes.labelValues("node_out").inc();
-        }
+    private Outcome retry(Underway underway, Outcome first) {
+        DeliveryAttempts attempts = underway.attempts;
+        Route to = underway.first;
         int pauses = 0;
-        for (boolean isFirst = true;; isFirst = false) {
-            Outcome outcome = consume(to, batch, rows);
+        for (Outcome outcome = first;; outcome = consume(to, underway)) {
             switch (outcome) {
                 case Accepted accepted -> {
-                    if (isFirst) {
-                        // After a failure, an earlier call may still read the memory, so it cannot be reused.
-                        buffers.give(batch.rows().array());
-                    }
                     return accepted;
                 }
                 case Rejected rejected -> {
@@ -144,22 +187,29 @@ final class NodeDelivery {
         }
     }
 
-    private Outcome consume(Route to, Batch batch, int rows) {
+    private static Outcome consume(Route to, Underway underway) {
         try {
-            Outcome outcome = to.node().consume(batch);
-            if (outcome instanceof Accepted accepted
-                    && accepted.rows() + accepted.duplicates() + accepted.rejected() != rows) {
-                LOG.log(
-                        Level.SEVERE,
-                        "answer has a wrong number of rows: node={0} rows={1} answer={2}",
-                        new Object[] {to, rows, accepted});
-                return new Unavailable("the ingest node's answer has a wrong number of rows");
-            }
-            return outcome;
+            return checked(to, underway, to.node().consume(underway.batch));
         } catch (RuntimeException | Error e) {
-            // The requests must get an answer after any failure. Their clients may try again.
-            LOG.log(Level.SEVERE, "batch not delivered: node=" + to + " rows=" + rows, e);
-            return new Unavailable("the gateway failed to deliver the batch");
+            return failed(to, underway, e);
         }
+    }
+
+    private static Outcome checked(Route to, Underway underway, Outcome outcome) {
+        if (outcome instanceof Accepted accepted
+                && accepted.rows() + accepted.duplicates() + accepted.rejected() != underway.rows) {
+            LOG.log(
+                    Level.SEVERE,
+                    "answer has a wrong number of rows: node={0} rows={1} answer={2}",
+                    new Object[] {to, underway.rows, accepted});
+            return new Unavailable("the ingest node's answer has a wrong number of rows");
+        }
+        return outcome;
+    }
+
+    /// The requests must get an answer after any failure. Their clients may try again.
+    private static Outcome failed(Route to, Underway underway, Throwable cause) {
+        LOG.log(Level.SEVERE, "batch not delivered: node=" + to + " rows=" + underway.rows, cause);
+        return new Unavailable("the gateway failed to deliver the batch");
     }
 }

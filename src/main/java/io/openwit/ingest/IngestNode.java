@@ -2,13 +2,13 @@ package io.openwit.ingest;
 
 import io.openwit.disk.Disk;
 import io.openwit.model.Batch;
-import io.openwit.model.BatchConsumer;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.Clocks;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.NodeId;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Refusal;
+import io.openwit.model.QueuedConsumer;
 import io.openwit.model.Recogniser;
 import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -30,10 +31,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Receives batches, finds the rows that are duplicates, and acknowledges a batch when it is in the short-term WAL.
 ///
-/// [#consume] is thread-safe and blocks until the batch has its answer. [#writeLoop], [#keeper] and [#queueWatch] do
-/// the work, each on a thread of its own. After a failure of the WAL no batch is acknowledged, and `onPoison` is called
-/// once: the process has to end, because only a restart can find out what is durable.
-public final class IngestNode implements BatchConsumer, Recogniser, AutoCloseable {
+/// [#consume] is thread-safe and blocks until the batch has its answer; [#submit] does not wait. [#writeLoop],
+/// [#keeper] and [#queueWatch] do the work, each on a thread of its own. After a failure of the WAL no batch is
+/// acknowledged, and `onPoison` is called once: the process has to end, because only a restart can find out what is
+/// durable.
+public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(IngestNode.class.getName());
 
     private final IngestConfig config;
@@ -161,28 +163,61 @@ public final class IngestNode implements BatchConsumer, Recogniser, AutoCloseabl
 
     @Override
     public Outcome consume(Batch batch) {
-        try (Telemetry.Timing timing = telemetry.begin(Stage.APPEND)) {
-            timing.with(SpanAttribute.TENANT, batch.header().tenant().value())
-                    .with(SpanAttribute.ROWS, batch.header().rows());
-            PendingBatch pending = new PendingBatch(batch, timing.startNanos(), Thread.currentThread());
-            unanswered.increment();
-            Outcome refused;
-            Outcome outcome;
-            try {
-                refused = offer(pending);
-                outcome = refused != null ? refused : pending.await();
-            } finally {
-                unanswered.decrement();
-            }
-            if (!(outcome instanceof Outcome.Accepted)) {
-                timing.failed(outcome.getClass().getSimpleName());
-            } else if (refused == null) {
-                // The writer has recorded the time, for all batches of the group. Hundreds of threads that update the
-                // same metric would slow each other down.
-                timing.recorded();
-            }
-            return outcome;
+        Telemetry.Timing timing = begin(batch);
+        PendingBatch pending = new PendingBatch(batch, timing.startNanos(), Thread.currentThread());
+        Outcome outcome = offer(pending, timing);
+        if (outcome == null) {
+            outcome = pending.await();
+            end(timing, outcome, true);
         }
+        return outcome;
+    }
+
+    @Override
+    public void submit(Batch batch, Consumer<Outcome> answer) {
+        Telemetry.Timing timing = begin(batch);
+        PendingBatch pending = new PendingBatch(batch, timing.startNanos(), outcome -> {
+            end(timing, outcome, true);
+            answer.accept(outcome);
+        });
+        Outcome refused = offer(pending, timing);
+        if (refused != null) {
+            answer.accept(refused);
+        }
+    }
+
+    private Telemetry.Timing begin(Batch batch) {
+        return telemetry.begin(Stage.APPEND)
+                .with(SpanAttribute.TENANT, batch.header().tenant().value())
+                .with(SpanAttribute.ROWS, batch.header().rows());
+    }
+
+    /// As [#offer(PendingBatch)]. The caller calls [#end] only for a batch that is in the queue.
+    private @Nullable Outcome offer(PendingBatch pending, Telemetry.Timing timing) {
+        unanswered.increment();
+        Outcome refused;
+        try {
+            refused = offer(pending);
+        } catch (RuntimeException | Error e) {
+            end(timing, new Outcome.Unavailable("the ingest node failed"), false);
+            throw e;
+        }
+        if (refused != null) {
+            end(timing, refused, false);
+        }
+        return refused;
+    }
+
+    private void end(Telemetry.Timing timing, Outcome outcome, boolean wasQueued) {
+        unanswered.decrement();
+        if (!(outcome instanceof Outcome.Accepted)) {
+            timing.failed(outcome.getClass().getSimpleName());
+        } else if (wasQueued) {
+            // The writer has recorded the time, for all batches of the group. Hundreds of threads that update the same
+            // metric would slow each other down.
+            timing.recorded();
+        }
+        timing.close();
     }
 
     /// Puts a batch into the queue.

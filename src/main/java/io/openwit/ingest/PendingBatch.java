@@ -1,24 +1,42 @@
 package io.openwit.ingest;
 
+import static java.util.Objects.requireNonNull;
+
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
 import io.openwit.model.TenantId;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A batch without an answer, and the thread that waits for the answer.
+/// A batch without an answer, and the thread or the listener that waits for the answer.
 ///
 /// Design note: when a group is answered, the writer wakes only the thread of its first batch. Each thread wakes two
-/// others, so that the writer can soon write the next group.
+/// others, so that the writer can soon write the next group. A listener is called by the thread that would wake it.
 final class PendingBatch {
     private final Batch batch;
     private final long offeredNanos;
-    private final Thread waiter;
+    private final @Nullable Thread waiter;
+
+    /// Null if a thread waits, and after the listener was called.
+    private final AtomicReference<@Nullable Consumer<Outcome>> listener;
     private @Nullable PendingBatch left;
     private @Nullable PendingBatch right;
     private volatile @Nullable Outcome outcome;
 
     PendingBatch(Batch batch, long offeredNanos, Thread waiter) {
+        this(batch, offeredNanos, waiter, null);
+    }
+
+    /// @param listener neither waits nor throws
+    PendingBatch(Batch batch, long offeredNanos, Consumer<Outcome> listener) {
+        this(batch, offeredNanos, null, listener);
+    }
+
+    private PendingBatch(
+            Batch batch, long offeredNanos, @Nullable Thread waiter, @Nullable Consumer<Outcome> listener) {
+        this.listener = new AtomicReference<>(listener);
         this.batch = batch;
         this.offeredNanos = offeredNanos;
         this.waiter = waiter;
@@ -55,7 +73,15 @@ final class PendingBatch {
     }
 
     void wake() {
-        LockSupport.unpark(waiter);
+        if (waiter != null) {
+            LockSupport.unpark(waiter);
+            return;
+        }
+        Consumer<Outcome> once = listener.getAndSet(null);
+        if (once != null) {
+            once.accept(requireNonNull(outcome));
+            wakeNext();
+        }
     }
 
     private void wakeNext() {

@@ -160,6 +160,49 @@ class IngestNodeTest {
     }
 
     @Test
+    void listenersAndThreadsOfAGroupAreAnsweredWhenItIsForced() throws Exception {
+        open();
+        List<CompletableFuture<Outcome>> answers = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            Batch batch = TestBatches.of("row " + i);
+            if (i % 3 == 1) {
+                answers.add(CompletableFuture.supplyAsync(() -> node.consume(batch), threads));
+            } else {
+                answers.add(new CompletableFuture<>());
+                node.submit(batch, answers.getLast()::complete);
+            }
+        }
+        await().until(() -> node.waiting() == 12);
+        disk.holdForces();
+        int before = disk.forces();
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(node.writeLoop()::step, threads);
+        await().until(() -> disk.forces() > before);
+        assertThat(answers).noneMatch(CompletableFuture::isDone);
+
+        disk.releaseForces();
+        writer.get(60, TimeUnit.SECONDS);
+        await().until(() -> !node.writeLoop().step() && answers.stream().allMatch(CompletableFuture::isDone));
+
+        assertThat(answers).extracting(CompletableFuture::join).containsOnly(accepted(1, 0));
+        assertThat(node.waiting()).isZero();
+    }
+
+    @Test
+    void aListenerHearsOfAFailureOnce() throws IOException {
+        open();
+        List<Outcome> heard = new ArrayList<>();
+        node.submit(TestBatches.of("queued"), heard::add);
+        disk.failForces(FaultDisk.segments());
+
+        node.writeLoop().step();
+        node.submit(TestBatches.of("refused at once"), heard::add);
+        node.writeLoop().step();
+
+        assertThat(heard).hasSize(2).hasOnlyElementsOfType(Outcome.Unavailable.class);
+        assertThat(node.waiting()).isZero();
+    }
+
+    @Test
     void allQueuedBatchesShareOneGroupAndOneForce() throws IOException {
         open();
         List<Call> calls = new ArrayList<>();
