@@ -5,18 +5,20 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.OffsetDateTime;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Inserts thousands of batches with one statement. Rows that exist already stay as they are.
 final class BatchInsert {
+    private static final long NANOS_PER_MICRO = 1_000;
+    private static final long NANOS_PER_DAY = 86_400_000_000_000L;
+
     private BatchInsert() {}
 
     /// @param days creates the partitions that the batches need
@@ -25,7 +27,7 @@ final class BatchInsert {
         if (fresh.isEmpty()) {
             return;
         }
-        days.make(connection, fresh.stream().map(batch -> arrival(batch).toLocalDate()).collect(Collectors.toSet()));
+        days.make(connection, daysOf(fresh));
         // Each parameter is the array of a whole column. So the statement is the same for any number of batches, and
         // Postgres plans it once.
         try (PreparedStatement insert = connection.prepareStatement("""
@@ -34,7 +36,7 @@ final class BatchInsert {
                 sources, arrival)
                 select ?, ?, id, incarnation, epoch, sequence, tenant, signal,
                 follower, segment, segment_offset, position, end_position, rows, duplicates, bytes, min_time, max_time,
-                sources::jsonb, arrival
+                sources::jsonb, timestamptz 'epoch' + arrival * interval '1 microsecond'
                 from unnest(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) batch (id, incarnation, epoch,
                 sequence, tenant, signal, follower, segment, segment_offset, position, end_position, rows, duplicates,
                 bytes, min_time, max_time, sources, arrival)
@@ -42,32 +44,53 @@ final class BatchInsert {
             Columns columns = new Columns(connection, insert, fresh);
             insert.setString(1, log.node().value());
             insert.setLong(2, log.logEpoch());
-            columns.set(3, "text", batch -> batch.id().toString());
-            columns.set(4, "text", batch -> HexFormat.of().toHexDigits(batch.id().incarnation()));
-            columns.set(5, "int8", batch -> batch.id().epoch());
-            columns.set(6, "int8", batch -> batch.id().sequence());
-            columns.set(7, "text", batch -> batch.tenant().value());
-            columns.set(8, "text", batch -> batch.signal().label());
-            columns.set(9, "text", BatchRow::follower);
-            columns.set(10, "int8", BatchRow::segment);
-            columns.set(11, "int8", BatchRow::segmentOffset);
-            columns.set(12, "int8", BatchRow::position);
-            columns.set(13, "int8", BatchRow::endPosition);
-            columns.set(14, "int4", BatchRow::rows);
-            columns.set(15, "int4", BatchRow::duplicates);
-            columns.set(16, "int8", BatchRow::sourceBytes);
-            columns.set(17, "int8", batch -> batch.minTimeNanos() == Long.MAX_VALUE ? null : batch.minTimeNanos());
-            columns.set(18, "int8", batch -> batch.maxTimeNanos() == Long.MIN_VALUE ? null : batch.maxTimeNanos());
-            columns.set(19, "text", BatchRow::sourcesJson);
-            columns.set(20, "timestamptz", batch -> arrival(batch).toString());
+            columns.texts(3, batch -> batch.id().toString());
+            columns.texts(4, batch -> HexFormat.of().toHexDigits(batch.id().incarnation()));
+            columns.numbers(5, batch -> batch.id().epoch());
+            columns.numbers(6, batch -> batch.id().sequence());
+            columns.texts(7, batch -> batch.tenant().value());
+            columns.texts(8, batch -> batch.signal().label());
+            columns.texts(9, BatchRow::follower);
+            columns.numbers(10, BatchRow::segment);
+            columns.numbers(11, BatchRow::segmentOffset);
+            columns.numbers(12, BatchRow::position);
+            columns.numbers(13, BatchRow::endPosition);
+            columns.numbers(14, batch -> (long) batch.rows());
+            columns.numbers(15, batch -> (long) batch.duplicates());
+            columns.numbers(16, BatchRow::sourceBytes);
+            columns.numbers(17, batch -> batch.minTimeNanos() == Long.MAX_VALUE ? null : batch.minTimeNanos());
+            columns.numbers(18, batch -> batch.maxTimeNanos() == Long.MIN_VALUE ? null : batch.maxTimeNanos());
+            columns.texts(19, BatchRow::sourcesJson);
+            columns.numbers(20, batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_MICRO));
             insert.executeUpdate();
         }
     }
 
-    /// Sets the parameters of the insert, one column of the batches at a time.
+    private static List<LocalDate> daysOf(List<BatchRow> batches) {
+        return batches.stream()
+                .mapToLong(batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_DAY))
+                .distinct()
+                .mapToObj(LocalDate::ofEpochDay)
+                .toList();
+    }
+
+    /// Sets the parameters of the insert, one column of the batches at a time. The driver sends an array of `String` or
+    /// `Long` in binary form, and an array of `Object` as text that Postgres has to parse.
     private record Columns(Connection connection, PreparedStatement insert, List<BatchRow> batches) {
-        void set(int index, String type, Function<BatchRow, @Nullable Object> value) throws SQLException {
-            insert.setArray(index, connection.createArrayOf(type, batches.stream().map(value).toArray()));
+        void texts(int index, Function<BatchRow, String> value) throws SQLException {
+            String[] column = new String[batches.size()];
+            for (int i = 0; i < column.length; i++) {
+                column[i] = value.apply(batches.get(i));
+            }
+            insert.setArray(index, connection.createArrayOf("text", column));
+        }
+
+        void numbers(int index, Function<BatchRow, @Nullable Long> value) throws SQLException {
+            @Nullable Long[] column = new Long[batches.size()];
+            for (int i = 0; i < column.length; i++) {
+                column[i] = value.apply(batches.get(i));
+            }
+            insert.setArray(index, connection.createArrayOf("int8", column));
         }
     }
 
@@ -97,10 +120,5 @@ final class BatchInsert {
         List<BatchRow> fresh = new ArrayList<>(batches);
         fresh.removeIf(batch -> batch.copy() && !known.add(batch.id().toString()));
         return fresh;
-    }
-
-    /// The arrival in microseconds, the precision of Postgres.
-    private static OffsetDateTime arrival(BatchRow batch) {
-        return MetadataDatabase.time(batch.arrivalNanos());
     }
 }

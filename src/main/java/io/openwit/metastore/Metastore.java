@@ -61,7 +61,7 @@ public final class Metastore implements Stepper {
     private static final long CHECK_NANOS = 5 * SECOND_NANOS;
 
     /// Without a backlog, each transaction takes the batches of this time.
-    private static final Duration GATHER = Duration.ofMillis(200);
+    private static final Duration GATHER = Duration.ofMillis(500);
 
     private final MetadataTables tables;
     private final Follower follower;
@@ -184,6 +184,8 @@ public final class Metastore implements Stepper {
         if (now - nextSampleNanos >= 0) {
             nextSampleNanos = now + SAMPLE_NANOS;
             sample();
+        } else if (pace.isResting(now) && !positionToCommit) {
+            return false;
         }
         if (replaced != null || now - retryAtNanos < 0) {
             return false;

@@ -11,6 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class Pace {
     private final long intervalNanos;
     private long nextRoundNanos;
+    private boolean hasRested;
 
     /// @param nowNanos the monotonic clock
     public Pace(Duration interval, long nowNanos) {
@@ -21,6 +22,13 @@ public final class Pace {
     /// Notes a round that has found batches.
     public void worked(long nowNanos) {
         nextRoundNanos = nowNanos + intervalNanos;
+        hasRested = false;
+    }
+
+    /// Whether a [#rest] has ended before the next round is due. A follower whose rounds are further apart than its
+    /// thread sleeps at a time asks this before it reads.
+    public boolean isResting(long nowNanos) {
+        return hasRested && nextRoundNanos - nowNanos > 0;
     }
 
     /// Sleeps until the next round is due, for at most `maxNanos`.
@@ -31,6 +39,7 @@ public final class Pace {
         if (left <= 0) {
             return false;
         }
+        hasRested = true;
         LockSupport.parkNanos(this, Math.min(left, maxNanos));
         return true;
     }
