@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
 /// day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows  named by its first batch
 /// ```
 ///
-/// Batches are written to the streams immediately. Their catalogue entries are written by [#force], after the streams
-/// have been forced. At a start, data beyond the last forced length of the catalogue is truncated, and writing
-/// continues from there.
+/// Small batches are written to the streams immediately, and large ones at the next [#force] at the latest
+/// ([LargeWrites]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
+/// data beyond the last forced length of the catalogue is truncated, and writing continues from there.
 ///
 /// An operator may delete, truncate or replace a file that is open. So each file's length is checked by its name before
 /// the first write after a force, and again at the force. A difference is an [IOException], after which recovery
@@ -96,6 +96,7 @@ final class ArchiveDay implements Closeable {
     private final Set<ArchiveStream> dirty = new LinkedHashSet<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
+    private final LargeWrites writes = new LargeWrites();
 
     /// Opens the day and truncates data that the catalogue does not cover.
     ///
@@ -241,16 +242,16 @@ final class ArchiveDay implements Closeable {
     }
 
     private void checkLength(Path path, long written) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            if (file.size() != written) {
-                throw new IOException(path + " has " + file.size() + " bytes, but " + written + " were written");
-            }
+        long size = disk.size(path);
+        if (size != written) {
+            throw new IOException(path + " has " + size + " bytes, but " + written + " were written");
         }
     }
 
     /// Forces the streams. The catalogue is written and forced separately afterwards. That force also fails if the file
     /// system has become read-only, which forcing the whole file system does not report.
     private void forceStreams() throws IOException {
+        writes.finish();
         Volume all = volume;
         if (all != null && dirty.size() > MOST_SINGLE_FORCES) {
             try {
@@ -367,24 +368,17 @@ final class ArchiveDay implements Closeable {
     }
 
     private void write(ArchiveStream stream, ByteBuffer... bytes) throws IOException {
-        DiskFile handle = stream.handle;
-        if (handle == null) {
+        if (stream.handle == null) {
             makeRoom();
-            handle = disk.open(stream.path);
-            stream.handle = handle;
+            stream.handle = disk.open(stream.path);
         }
         opened.remove(stream);
         // Added again, so that it is the most recently used one.
         opened.add(stream);
-        long length = 0;
-        for (ByteBuffer piece : bytes) {
-            length += piece.remaining();
-        }
         if (dirty.add(stream)) {
             checkLength(stream.path, stream.length);
         }
-        handle.write(bytes, bytes.length, stream.length);
-        stream.length += length;
+        writes.append(stream, bytes);
     }
 
     private void makeRoom() throws IOException {
@@ -447,10 +441,8 @@ final class ArchiveDay implements Closeable {
         Map<Integer, ArchiveStream> known = new HashMap<>();
         catalogueBytes = CatalogueReader.read(catalogue, ALL, entry -> learn(entry, known));
         for (ArchiveStream stream : List.copyOf(streams.values())) {
-            try (DiskFile file = disk.openForReading(stream.path)) {
-                if (file.size() != stream.length) {
-                    streams.remove(stream.key);
-                }
+            if (disk.size(stream.path) != stream.length) {
+                streams.remove(stream.key);
             }
         }
     }

@@ -9,9 +9,9 @@ import java.util.Optional;
 
 /// Passes each call to another disk. Subclasses override the calls that they change.
 ///
-/// [#createZeros] and [#replace] are not passed on: their single steps go through the methods of this object, so that a
-/// subclass sees each of them. A subclass that does not change these steps passes [#createZeros] on, because the real
-/// disk writes zeros faster than the steps do.
+/// [#createZeros], [#replace], [#size] and [DiskFile#writeBlocks] are not passed on: their single steps go through the
+/// methods of this object, so that a subclass sees each of them. A subclass that does not change these steps passes
+/// [#createZeros] on, because the real disk writes zeros faster than the steps do.
 public abstract class DelegatingDisk implements Disk {
     protected final Disk disk;
 

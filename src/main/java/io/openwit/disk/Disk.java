@@ -90,6 +90,13 @@ public interface Disk {
 
     boolean exists(Path path);
 
+    /// The length of the file that has this name.
+    default long size(Path path) throws IOException {
+        try (DiskFile file = openForReading(path)) {
+            return file.size();
+        }
+    }
+
     /// Whether the path is a directory, and not a link to one.
     boolean isDirectory(Path path);
 

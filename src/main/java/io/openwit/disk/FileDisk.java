@@ -1,6 +1,7 @@
 package io.openwit.disk;
 
 import static com.sun.nio.file.ExtendedOpenOption.DIRECT;
+import static io.openwit.disk.DiskFile.BLOCK_BYTES;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The real disk.
 ///
@@ -30,10 +32,9 @@ import java.util.stream.Stream;
 /// the file is open for writing, the caller gets the exception; if it is open for reading, it is opened again.
 public final class FileDisk implements Disk {
     /// Size of the blocks that are written past the page cache. Their addresses and file offsets are multiples of
-    /// [#DIRECT_ALIGNMENT].
+    /// [DiskFile#BLOCK_BYTES].
     private static final int DIRECT_BYTES = 1 << 20;
 
-    private static final int DIRECT_ALIGNMENT = 4096;
 
     @Override
     public DiskFile create(Path path) throws IOException {
@@ -47,7 +48,7 @@ public final class FileDisk implements Disk {
         boolean interrupted = Thread.interrupted();
         try (FileChannel file = FileChannel.open(path, CREATE, TRUNCATE_EXISTING, WRITE, DIRECT)) {
             ByteBuffer zeros =
-                    ByteBuffer.allocateDirect(DIRECT_BYTES + DIRECT_ALIGNMENT).alignedSlice(DIRECT_ALIGNMENT);
+                    ByteBuffer.allocateDirect(DIRECT_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
             for (long at = 0; at < bytes;) {
                 at += file.write(zeros.clear().limit((int) Math.min(DIRECT_BYTES, bytes - at)), at);
             }
@@ -106,6 +107,11 @@ public final class FileDisk implements Disk {
     @Override
     public boolean exists(Path path) {
         return Files.exists(path);
+    }
+
+    @Override
+    public long size(Path path) throws IOException {
+        return Files.size(path);
     }
 
     @Override
@@ -196,6 +202,12 @@ public final class FileDisk implements Disk {
         private final boolean reopens;
         private FileChannel channel;
 
+        /// The same file, open for writes past the page cache; null before the first one.
+        private @Nullable FileChannel direct;
+
+        /// Whether all writes have to go through the page cache.
+        private boolean isCachedOnly;
+
         private ChannelFile(Path path, FileChannel channel, boolean reopens) {
             this.path = path;
             this.channel = channel;
@@ -215,6 +227,41 @@ public final class FileDisk implements Disk {
                         first++;
                     }
                 }
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public void writeBlocks(ByteBuffer blocks, long offset) throws IOException {
+            if (!isCachedOnly && writeDirectly(blocks.duplicate(), offset)) {
+                return;
+            }
+            isCachedOnly = true;
+            DiskFile.super.writeBlocks(blocks, offset);
+        }
+
+        /// @return false if the blocks have to be written through the page cache
+        private boolean writeDirectly(ByteBuffer blocks, long offset) throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                if (direct == null) {
+                    direct = FileChannel.open(path, WRITE, DIRECT);
+                    if (direct.size() != channel.size()) {
+                        return false; // another file has taken the name
+                    }
+                }
+                for (long at = offset; blocks.hasRemaining();) {
+                    at += direct.write(blocks, at);
+                }
+                return true;
+            } catch (UnsupportedOperationException _) {
+                return false;
+            } catch (IOException e) {
+                if (DiskError.isFull(e) || DiskError.isBroken(e)) {
+                    throw e;
+                }
+                return false; // as in createZeros
             } finally {
                 restore(interrupted);
             }
@@ -291,7 +338,9 @@ public final class FileDisk implements Disk {
 
         @Override
         public void close() throws IOException {
-            channel.close();
+            try (FileChannel _ = direct) {
+                channel.close();
+            }
         }
 
         private static void restore(boolean interrupted) {

@@ -8,6 +8,8 @@ import io.openwit.columnar.Schemas;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.arrow.flatbuf.Buffer;
 import org.apache.arrow.flatbuf.DictionaryBatch;
 import org.apache.arrow.flatbuf.FieldNode;
@@ -32,6 +34,14 @@ public final class NoteMessage {
     /// The single offset of a column without values, and its padding.
     private static final int BODY_BYTES = 8;
 
+    /// Notes of the same form differ only in their text. There are fewer forms of a key than [#MAX_BYTES].
+    private static final Map<Form, Template> TEMPLATES = new ConcurrentHashMap<>();
+
+    private record Form(Signal signal, String key, int textBytes) {}
+
+    /// @param note has the text at `textAt`
+    private record Template(ByteBuffer note, int textAt) {}
+
     private NoteMessage() {}
 
     /// A note that was found.
@@ -42,8 +52,18 @@ public final class NoteMessage {
     /// @param text must be so short that the message has at most [#MAX_BYTES]
     /// @return the message with its marker and length
     public static byte[] of(Signal signal, String key, String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        Template template = TEMPLATES.computeIfAbsent(new Form(signal, key, bytes.length), NoteMessage::template);
+        byte[] note = template.note.array().clone();
+        System.arraycopy(bytes, 0, note, template.textAt, bytes.length);
+        return note;
+    }
+
+    private static Template template(Form form) {
         FlatBufferBuilder flat = new FlatBufferBuilder(512);
-        int pair = KeyValue.createKeyValue(flat, flat.createString(key), flat.createString(text));
+        int key = flat.createString(form.key);
+        int text = flat.createString(" ".repeat(form.textBytes));
+        int pair = KeyValue.createKeyValue(flat, key, text);
         int metadata = Message.createCustomMetadataVector(flat, new int[] {pair});
         RecordBatch.startNodesVector(flat, 1);
         FieldNode.createFieldNode(flat, 0, 0);
@@ -58,7 +78,7 @@ public final class NoteMessage {
         RecordBatch.addNodes(flat, nodes);
         RecordBatch.addBuffers(flat, buffers);
         int empty = RecordBatch.endRecordBatch(flat);
-        long tenant = Schemas.of(signal).findField("tenant").getDictionary().getId();
+        long tenant = Schemas.of(form.signal).findField("tenant").getDictionary().getId();
         int dictionary = DictionaryBatch.createDictionaryBatch(flat, tenant, empty, false);
         Message.startMessage(flat);
         Message.addHeader(flat, dictionary);
@@ -76,7 +96,8 @@ public final class NoteMessage {
                     "a note has " + out.capacity() + " bytes, but the limit is " + MAX_BYTES);
         }
         out.putInt(CONTINUATION).putInt(padded).put(header);
-        return out.array();
+        // The builder counts from the end, and a string begins with its length.
+        return new Template(out, PREFIX_BYTES + length - text + Integer.BYTES);
     }
 
     /// Reads the note at the buffer's position, which does not change.
