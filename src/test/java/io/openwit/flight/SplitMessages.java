@@ -15,7 +15,7 @@ public final class SplitMessages {
 
     private ByteBuffer unread = ByteBuffer.allocate(0);
 
-    /// @return the messages that end in this piece
+    /// Takes the next piece, and returns the messages that end in it.
     public List<byte[]> add(InputStream piece) {
         try (piece) {
             assertThat(piece.available()).isLessThanOrEqualTo(JoinedMessages.MAX_PIECE_BYTES);
