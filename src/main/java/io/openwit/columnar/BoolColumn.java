@@ -46,14 +46,6 @@ public final class BoolColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        boolean value = (bits.array[index >>> 3] >>> (index & 7) & 1) != 0;
-        for (int i = 0; i < times; i++) {
-            put(count + i, value);
-        }
-    }
-
-    @Override
     long heldBytes() {
         return bits.array.length;
     }

@@ -28,9 +28,17 @@ public abstract sealed class Column
     final Validity validity = new Validity();
     int count;
 
-    /// Number of values, including nulls.
+    /// Has runs only in the columns of [Columns#repeated].
+    Repeats repeats = new Repeats();
+
+    /// Number of values, including nulls, but without the copies of repeated values.
     public final int count() {
         return count;
+    }
+
+    /// Number of values when the column is sealed.
+    final int rows() {
+        return count + repeats.allCopies();
     }
 
     public final void appendNull() {
@@ -40,18 +48,6 @@ public abstract sealed class Column
     public final void appendNulls(int times) {
         validity.fill(count, false, times);
         appendNothing(times);
-        count += times;
-    }
-
-    /// Appends the last value `times` more times.
-    ///
-    /// @throws IllegalStateException the column is empty
-    public final void repeatLast(int times) {
-        if (count == 0) {
-            throw new IllegalStateException("an empty column has nothing to repeat");
-        }
-        validity.fill(count, !validity.isMissing(count - 1), times);
-        appendCopies(count - 1, times);
         count += times;
     }
 
@@ -71,9 +67,6 @@ public abstract sealed class Column
     /// Adds the placeholders for `times` nulls.
     abstract void appendNothing(int times);
 
-    /// Adds copies of the value or placeholder at `index`.
-    abstract void appendCopies(int index, int times);
-
     abstract void truncateValues(int to);
 
     /// Memory allocated for the values, without dictionaries.
@@ -84,7 +77,7 @@ public abstract sealed class Column
 
     /// Size of the column in a message before compression, without dictionaries.
     final long messageBytes() {
-        return valueBytes() + (validity.nulls() == 0 ? 0 : count / Byte.SIZE) + OVERHEAD_BYTES;
+        return valueBytes() + (validity.nulls() == 0 ? 0 : rows() / Byte.SIZE) + OVERHEAD_BYTES;
     }
 
     /// Adds the dictionaries of this column and its children, in the order of the schema.

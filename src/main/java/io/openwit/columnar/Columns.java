@@ -45,7 +45,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     private final RowOrdinals ordinals = new RowOrdinals();
     private final PartFingerprint partFingerprint = new PartFingerprint();
     private final DictColumn tenants;
-    private final List<RepeatedColumns> repeated = new ArrayList<>();
+    private final List<Repeats> repeated = new ArrayList<>();
 
     private @Nullable TenantId tenant;
     private byte[] tenantBytes = {};
@@ -79,6 +79,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     Columns(Signal signal) {
         this.signal = signal;
         tenants = add("tenant", dict(), "The tenant that owns the row.");
+        repeated(tenants);
     }
 
     public static Columns of(Signal signal) {
@@ -108,9 +109,12 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return column;
     }
 
-    /// Groups columns whose values often repeat from row to row.
-    final RepeatedColumns repeated(Column... columns) {
-        RepeatedColumns together = new RepeatedColumns(columns);
+    /// Groups columns whose values often repeat from row to row. They must be dictionaries, maps or 32-bit integers.
+    final Repeats repeated(Column... columns) {
+        Repeats together = new Repeats();
+        for (Column column : columns) {
+            column.repeats = together;
+        }
         repeated.add(together);
         return together;
     }
@@ -141,7 +145,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         tenantBytes = Arrays.copyOf(name, name.length + Bytes.SLACK);
         columns.forEach(named -> named.column().reset());
         dictionaries.forEach(Dictionary::reset);
-        repeated.forEach(RepeatedColumns::reset);
+        repeated.forEach(repeats -> repeats.truncate(0));
         fingerprints.truncate(0);
         mended.reset();
         sourceBytes = 0;
@@ -177,12 +181,15 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         for (Dictionary dictionary : dictionaries) {
             bytes += dictionary.heldBytes();
         }
+        for (Repeats repeats : repeated) {
+            bytes += repeats.heldBytes();
+        }
         return bytes;
     }
 
-    /// Size of the rows in messages before compression, for all messages together. Writes pending repeats first.
+    /// Size of the rows in messages before compression, for all messages together.
     public final long messageBytes() {
-        settle();
+        addTenants();
         long bytes = 0;
         for (StructColumn.Named named : columns) {
             bytes += named.column().messageBytes();
@@ -289,10 +296,10 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     /// @param ordinals opened for all rows of the request; its parts must be closed in order
     public final void closePart(RowOrdinals ordinals) {
         checkState(partOpen && !partClosed, "no part is open");
-        settle();
+        addTenants();
         checkState(rows() > partFirstRow, "the part has no rows");
         for (StructColumn.Named named : columns) {
-            int values = named.column().count;
+            int values = named.column().rows();
             if (values != rows()) {
                 throw new IllegalStateException(
                         "column " + named.name() + " has " + values + " values for " + rows() + " rows");
@@ -343,20 +350,15 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         parts++;
     }
 
-    /// Writes the pending values of the open part's rows: the tenant and repeats.
-    private void settle() {
-        int missing = rows() - tenants.count;
-        if (missing > 0) {
+    /// Gives the rows of the open part their tenant.
+    private void addTenants() {
+        if (tenants.rows() == rows()) {
+            return;
+        }
+        if (tenants.count == 0) {
             tenants.append(tenantBytes, 0, tenantBytes.length - Bytes.SLACK);
-            tenants.repeatLast(missing - 1);
         }
-        settleRepeated();
-    }
-
-    private void settleRepeated() {
-        for (int i = 0; i < repeated.size(); i++) {
-            repeated.get(i).settle();
-        }
+        tenants.repeats.add(1, rows() - tenants.rows());
     }
 
     /// Removes the rows of the open part. Does nothing if no part is open.
@@ -364,12 +366,12 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         if (!partOpen) {
             return;
         }
-        settle();
         partOpen = false;
         partClosed = false;
         fingerprints.truncate(partFirstRow);
+        repeated.forEach(repeats -> repeats.truncate(partFirstRow));
         for (StructColumn.Named named : columns) {
-            named.column().truncate(partFirstRow);
+            named.column().truncate(partFirstRow - named.column().repeats.allCopies());
         }
         dictionaries.forEach(Dictionary::backToMark);
         sourceBytes = partSourceBytes;

@@ -133,25 +133,9 @@ public final class DictColumn extends Column {
         }
     }
 
-    /// Appends copies of a range of this column.
-    void repeat(int first, int length, int times) {
-        for (int copy = 0; copy < times && validity.nulls() > 0; copy++) {
-            for (int i = 0; i < length; i++) {
-                validity.fill(count + copy * length + i, !validity.isMissing(first + i), 1);
-            }
-        }
-        indices.repeat(first, length, times);
-        count += length * times;
-    }
-
     @Override
     void appendNothing(int times) {
         indices.fill(0, times);
-    }
-
-    @Override
-    void appendCopies(int index, int times) {
-        indices.fill(indices.array[index], times);
     }
 
     @Override
@@ -161,7 +145,7 @@ public final class DictColumn extends Column {
 
     @Override
     long valueBytes() {
-        return (long) indices.size * Integer.BYTES;
+        return (long) rows() * Integer.BYTES;
     }
 
     @Override
@@ -176,9 +160,7 @@ public final class DictColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
-        validity.layOut(count, out);
-        out.buffer(indices);
+        out.expander.layOut(indices, validity, repeats, null);
     }
 
     @Override

@@ -18,8 +18,8 @@ public final class EnvelopeColumns {
     /// It is not next to the other columns of the resource in the schema, but among the first columns.
     public final DictColumn serviceName;
 
-    private final RepeatedColumns ofResource;
-    private final RepeatedColumns ofScope;
+    private final Repeats ofResource;
+    private final Repeats ofScope;
 
     EnvelopeColumns(Columns columns, DictColumn serviceName) {
         this.serviceName = serviceName;
@@ -63,22 +63,12 @@ public final class EnvelopeColumns {
 
     /// Gives the next rows the resource and the scope of the row before them.
     public void repeat(int rows) {
-        ofResource.repeat(rows);
-        ofScope.repeat(rows);
+        ofResource.add(resource.count, rows);
+        ofScope.add(scope.count, rows);
     }
 
     /// Gives the next row the resource of the row before it.
     public void repeatResource() {
-        ofResource.repeat(1);
-    }
-
-    /// Begins a new resource for the next row. The caller must append to all columns of the resource.
-    public void beginResource() {
-        ofResource.settle();
-    }
-
-    /// Begins a new scope for the next row. The caller must append to all columns of the scope.
-    public void beginScope() {
-        ofScope.settle();
+        ofResource.add(resource.count, 1);
     }
 }

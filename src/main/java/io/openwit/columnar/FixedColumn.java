@@ -69,15 +69,6 @@ public final class FixedColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        for (int i = 0; i < times; i++) {
-            for (int word = 0; word < words; word++) {
-                values.put(values.array[index * words + word]);
-            }
-        }
-    }
-
-    @Override
     long heldBytes() {
         return (long) values.array.length * Long.BYTES;
     }

@@ -38,18 +38,13 @@ public final class IntColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        values.fill(values.array[index], times);
-    }
-
-    @Override
     long heldBytes() {
         return (long) values.array.length * Integer.BYTES;
     }
 
     @Override
     long valueBytes() {
-        return (long) values.size * Integer.BYTES;
+        return (long) rows() * Integer.BYTES;
     }
 
     @Override
@@ -59,9 +54,7 @@ public final class IntColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
-        validity.layOut(count, out);
-        out.buffer(values);
+        out.expander.layOut(values, validity, repeats, null);
     }
 
     @Override

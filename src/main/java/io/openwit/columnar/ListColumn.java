@@ -47,11 +47,6 @@ public final class ListColumn<C extends Column> extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        throw new IllegalStateException("lists are not repeated");
-    }
-
-    @Override
     long heldBytes() {
         return elements.heldBytes() + (long) offsets.array.length * Integer.BYTES;
     }

@@ -67,11 +67,6 @@ public final class LongColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        values.fill(values.array[index], times);
-    }
-
-    @Override
     long heldBytes() {
         return (long) values.array.length * Long.BYTES;
     }

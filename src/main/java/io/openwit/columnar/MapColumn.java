@@ -25,6 +25,10 @@ public final class MapColumn extends Column {
 
     private long version = VERSIONS.incrementAndGet();
 
+    /// The first runs of [#repeats], and the entries in their copies.
+    private int summedRuns;
+    private long summedEntries;
+
     MapColumn(MendedTexts mended) {
         keys = new DictColumn(mended);
         values = new DictColumn(mended);
@@ -152,25 +156,28 @@ public final class MapColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        int first = offsets.array[index];
-        int entries = offsets.array[index + 1] - first;
-        int end = keys.count;
-        keys.repeat(first, entries, times);
-        values.repeat(first, entries, times);
-        for (int i = 1; i <= times; i++) {
-            offsets.put(end + entries * i);
-        }
-    }
-
-    @Override
     long heldBytes() {
         return keys.heldBytes() + values.heldBytes() + (long) offsets.array.length * Integer.BYTES;
     }
 
     @Override
     long valueBytes() {
-        return keys.messageBytes() + values.messageBytes() + (long) offsets.size * Integer.BYTES + OVERHEAD_BYTES;
+        long entries = keys.count + copiedEntries();
+        long bitmapBytes = values.validity.nulls() == 0 ? 0 : entries / Byte.SIZE;
+        return (2 * entries + rows() + 1) * Integer.BYTES + bitmapBytes + 3 * OVERHEAD_BYTES;
+    }
+
+    /// Number of entries in the copies of repeated maps. The last run may still grow, and the others are summed once.
+    private long copiedEntries() {
+        for (; summedRuns < repeats.runs() - 1; summedRuns++) {
+            summedEntries += copiedEntries(summedRuns);
+        }
+        return summedEntries + (summedRuns < repeats.runs() ? copiedEntries(summedRuns) : 0);
+    }
+
+    private long copiedEntries(int run) {
+        int index = repeats.index(run);
+        return (long) (offsets.array[index + 1] - offsets.array[index]) * repeats.copies(run);
     }
 
     @Override
@@ -179,6 +186,8 @@ public final class MapColumn extends Column {
         keys.truncate(entries);
         values.truncate(entries);
         offsets.truncate(to + 1);
+        summedRuns = 0;
+        summedEntries = 0;
         anyUnset = false;
         version = VERSIONS.incrementAndGet();
     }
@@ -191,14 +200,13 @@ public final class MapColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
-        validity.layOut(count, out);
-        out.buffer(offsets);
-        // The struct of an entry is never null.
-        out.node(keys.count, 0);
+        // A map that is repeated is never null, and neither is the struct of an entry.
+        out.node(rows(), validity.nulls());
+        validity.layOut(rows(), out);
+        out.node(out.expander.layOutStarts(offsets, repeats), 0);
         out.noBuffer();
-        keys.layOut(out);
-        values.layOut(out);
+        out.expander.layOut(keys.indices, keys.validity, repeats, offsets);
+        out.expander.layOut(values.indices, values.validity, repeats, offsets);
     }
 
     @Override

@@ -98,6 +98,8 @@ public final class PointColumns extends Columns {
             "The type letter of each entry of `attributes`, in the order of its entries.");
     private final EnvelopeColumns envelope = new EnvelopeColumns(this, serviceName);
 
+    private final Repeats ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
+
     PointColumns() {
         super(Signal.METRICS);
     }
@@ -134,5 +136,10 @@ public final class PointColumns extends Columns {
                 "Sample measurements with their traces. An integer is only in their `value_int`.");
 
         private Exemplars() {}
+    }
+
+    /// Gives the next rows the metadata of the row before them.
+    public void repeatMetadata(int rows) {
+        ofMetadata.add(metadata.count, rows);
     }
 }

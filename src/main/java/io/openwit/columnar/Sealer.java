@@ -63,6 +63,7 @@ public final class Sealer {
     private IntBuffer scratchInts = IntBuffer.allocate(0);
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
+    final Expander expander = new Expander(this);
     private final MessageMetadata metadata;
     private final PoorBuffers poorBuffers = new PoorBuffers();
 

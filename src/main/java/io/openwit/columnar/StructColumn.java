@@ -39,11 +39,6 @@ public final class StructColumn extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        throw new IllegalStateException("structs are not repeated");
-    }
-
-    @Override
     long heldBytes() {
         long bytes = 0;
         for (Named member : members) {

@@ -65,16 +65,6 @@ public final class Utf8Column extends Column {
     }
 
     @Override
-    void appendCopies(int index, int times) {
-        int from = offsets.array[index];
-        int length = offsets.array[index + 1] - from;
-        for (int i = 0; i < times; i++) {
-            texts.repeat(from, length, 1);
-            offsets.put(texts.size);
-        }
-    }
-
-    @Override
     long heldBytes() {
         return texts.array.length + (long) offsets.array.length * Integer.BYTES;
     }

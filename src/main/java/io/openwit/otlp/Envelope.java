@@ -305,7 +305,6 @@ final class Envelope {
     /// Stores the resource of the next row, which is the first row with this resource in these columns.
     void storeResource(Columns columns) {
         EnvelopeColumns out = columns.envelope();
-        out.beginResource();
         long mendedBefore = columns.mendedTexts();
         int before = row.maxValueBytes(longestOfResource);
         resourceAttributes.storeService(out.serviceName, SERVICE_NAME);
@@ -322,7 +321,6 @@ final class Envelope {
     /// Stores the scope of the next row, which is the first row with this scope in these columns.
     void storeScope(Columns columns) {
         EnvelopeColumns out = columns.envelope();
-        out.beginScope();
         long mendedBefore = columns.mendedTexts();
         row.append(out.scopeName, name);
         row.append(out.scopeVersion, version);

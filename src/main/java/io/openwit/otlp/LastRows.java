@@ -1,12 +1,13 @@
 package io.openwit.otlp;
 
 import io.openwit.otlp.wire.Tags.EntryTag;
+import io.openwit.otlp.wire.Wire;
 
 /// Finds one of the last rows of a scope, so that the reader can see the fields after the rows before it reads the
 /// rows.
 ///
-/// Design note: a walk over all rows waits for memory once for each row, because the length of a row gives the position
-/// of the next one. That takes a tenth of the decoder's time.
+/// Design note: beyond the prefetched bytes, a walk over all rows waits for memory once for each row, because the length
+/// of a row gives the position of the next one. That takes a tenth of the decoder's time.
 final class LastRows {
     /// Tag of the field that contains the rows of a scope.
     static final byte TAG = EntryTag.CONTENT;
@@ -37,7 +38,7 @@ final class LastRows {
     /// @return its position, or `second` if the scope is short or nothing was found
     static int find(byte[] bytes, int second, int firstLength, int end) {
         int searched = Math.max(SEARCHED_BYTES, SEARCHED_ROWS * Math.min(firstLength, MAX_ROW_BYTES));
-        if (firstLength > MAX_ROW_BYTES || end - second <= searched) {
+        if (firstLength > MAX_ROW_BYTES || end - second <= Wire.PREFETCHED_BYTES) {
             return second;
         }
         int fieldsLeft = MAX_FIELDS;

@@ -432,9 +432,7 @@ final class PointReader implements RowReader {
             metadataMends = out.mendedTexts() == mendedBefore ? 0 : MendReason.UTF8.bit();
             written = 1;
         }
-        out.metadata.repeatLast(count - written);
-        out.metadataTypes.repeatLast(count - written);
-        out.metadataDropped.repeatLast(count - written);
+        out.repeatMetadata(count - written);
         for (int i = 0; i < count && metadataMends != 0; i++) {
             rows.mend(i, metadataMends);
         }

@@ -27,6 +27,7 @@ import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.otlp.rules.ReaderLimits;
 import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.otlp.wire.Wire;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -39,8 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FieldOrderTest {
     private static final int SEEDS = Effort.of(2, 15);
 
-    /// Several times what [LastRows] searches.
-    private static final int LONG_SCOPE_BYTES = 24 << 10;
+    /// Longer than the scopes in which [LastRows] searches nothing.
+    private static final int LONG_SCOPE_BYTES = Wire.PREFETCHED_BYTES * 3 / 2;
 
     private static final NumberDataPoint POINT = NumberDataPoint.newBuilder().setTimeUnixNano(TIME).setAsInt(1).build();
     private static final Sum DELTA = Sum.newBuilder()
@@ -84,7 +85,7 @@ class FieldOrderTest {
     @Test
     void aTextThatLooksLikeTheEndOfAScopeIsAText() throws Exception {
         ScopeLogs.Builder scope = ScopeLogs.newBuilder();
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 500; i++) {
             scope.addLogRecords(log().setBody(text("x".repeat(100))));
         }
         for (String end : List.of("\n\3\n\1a", "\n\1\7", "\32\1u", "\2\0")) {
@@ -92,14 +93,14 @@ class FieldOrderTest {
             ByteString request = field(1, field(2, scope.clone().addLogRecords(last).build().toByteString()));
 
             assertThat(new Reading(Signal.LOGS).read(request.toByteArray()).rows())
-                    .hasSize(201)
+                    .hasSize(501)
                     .allMatch(row -> row.get("scope_name") == null && row.get("scope_schema_url") == null);
         }
     }
 
     @Test
     void aMistakeAfterAScopeBetweenRowsRefusesTheRequest() {
-        ByteString rows = ScopeLogs.newBuilder().addAllLogRecords(Collections.nCopies(500, log().build())).build()
+        ByteString rows = ScopeLogs.newBuilder().addAllLogRecords(Collections.nCopies(5_000, log().build())).build()
                 .toByteString();
         ByteString scope = rows.concat(field(1, OtlpRequests.scope().toByteString())).concat(rows);
         ByteString request = field(1, field(2, scope).concat(field(2, ByteString.copyFrom(new byte[] {18, 9}))));

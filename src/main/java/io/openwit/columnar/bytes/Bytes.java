@@ -160,22 +160,6 @@ public final class Bytes {
         }
     }
 
-    /// Appends copies of a range of this array.
-    public void repeat(int from, int length, int times) {
-        long bytes = (long) length * times;
-        if (bytes > MAX_BYTES) {
-            throw full(bytes);
-        }
-        int at = room((int) bytes);
-        int end = at + (int) bytes;
-        int step = Math.min(length, end - at);
-        System.arraycopy(array, from, array, at, step);
-        for (int done = step; at + done < end; done += step) {
-            step = Math.min(done, end - at - done);
-            System.arraycopy(array, at, array, at + done, step);
-        }
-    }
-
     public void putZeros(int length) {
         int at = room(length);
         Arrays.fill(array, at, at + length, (byte) 0);

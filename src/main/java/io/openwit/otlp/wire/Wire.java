@@ -47,7 +47,7 @@ public final class Wire {
     private static final int CACHE_LINE_BYTES = 64;
 
     /// [#prefetch] keeps at least this many bytes ahead of the reader, and at most twice as many.
-    private static final int PREFETCHED_BYTES = 32 << 10;
+    public static final int PREFETCHED_BYTES = 32 << 10;
 
     private byte[] buf = NOTHING;
     private int requestEnd;
