@@ -314,6 +314,11 @@ public final class Gateway implements AutoCloseable {
         return permits.usedRequests();
     }
 
+    /// How many requests have found no room since the start.
+    public long shortages() {
+        return permits.shortages();
+    }
+
     /// How much of the memory for requests is in use, 0 to 1.
     public double usedShare() {
         return permits.usedShare();

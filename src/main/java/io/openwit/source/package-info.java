@@ -1,4 +1,4 @@
-/// Decompression, which all doors share. The doors themselves are in the packages below.
+/// Reads and decompresses bodies, for all doors. The doors themselves are in the packages below.
 @NullMarked
 package io.openwit.source;
 

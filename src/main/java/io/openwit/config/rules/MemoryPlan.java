@@ -33,7 +33,7 @@ public record MemoryPlan(
 
     private static final String AOT = "aot";
 
-    /// Buffers for files and connections, besides the messages that arrive over gRPC. HTTP connections that stall take
+    /// Buffers for files and connections, besides the messages that gRPC collects. HTTP connections that stall take
     /// up to a third of this.
     private static final long BUFFER_BYTES = 48 * MIB;
 

@@ -34,6 +34,7 @@ public final class Permits {
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicInteger usedRequests = new AtomicInteger();
     private final AtomicLong drainedBytes = new AtomicLong();
+    private final AtomicLong shortages = new AtomicLong();
     private final FairShares sharesOfBytes;
     private final FairShares sharesOfRequests;
 
@@ -126,9 +127,15 @@ public final class Permits {
         return usedRequests.get();
     }
 
+    /// How many requests have found no room.
+    public long shortages() {
+        return shortages.get();
+    }
+
     /// Creates the answer for a request without room. The delay is the time after which half of the used memory will be
     /// free, at the current drain rate.
     public Throttled throttled(String what) {
+        shortages.incrementAndGet();
         double rate = sample();
         long used = usedBytes.get();
         double seconds = rate <= 0 ? MAX_DELAY.toSeconds() : used / 2.0 / rate;

@@ -1,5 +1,6 @@
 package io.openwit.source.grpc;
 
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -15,10 +16,12 @@ import io.openwit.model.GrpcMethod;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.otlp.answer.OtlpAnswers;
 import io.openwit.otlp.answer.RpcStatus;
+import io.openwit.tls.ServerTls;
 import java.io.InputStream;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// The bulk service for custom exporters, `openwit.bulk.v1.Bulk/Append`. `bulk.proto` documents its messages.
 /// Thread-safe; each stream has its own listener.
@@ -26,7 +29,6 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
     /// The label of this service in metrics.
     static final String SOURCE = "bulk";
 
-    private static final String IDEMPOTENCY_KEY = "idempotency-key";
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
 
     private final Gateway gateway;
@@ -52,12 +54,16 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
 
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, byte[]> call, Metadata headers) {
-        Peer peer = AuthenticationInterceptor.peer(SOURCE, call, headers);
+        Peer peer = new Peer(
+                SOURCE,
+                String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
+                ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
+                name -> header(headers, name));
         try {
             return switch (gateway.authenticate(peer)) {
                 case Authentication.Known known -> {
                     Throttled overQuota =
-                            gateway.count(known.caller(), () -> ConnectionCounter.of(call), SOURCE);
+                            gateway.count(known.caller(), () -> GrpcConnection.of(call), SOURCE);
                     yield overQuota == null
                             ? open(call, headers, peer, known.caller())
                             : refuse(call, OtlpAnswers.status(overQuota));
@@ -67,6 +73,10 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
         } catch (RuntimeException | Error e) {
             return refuse(call, failures.refusal("authentication", e));
         }
+    }
+
+    private static @Nullable String header(Metadata headers, String name) {
+        return headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
     }
 
     private static ServerCall.Listener<InputStream> refuse(ServerCall<InputStream, byte[]> call, RpcStatus refusal) {
@@ -81,7 +91,7 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
                 gateway,
                 peer,
                 caller,
-                Objects.requireNonNullElse(AuthenticationInterceptor.header(headers, IDEMPOTENCY_KEY), ""),
+                Objects.requireNonNullElse(header(headers, OtlpGrpcServer.IDEMPOTENCY_KEY), ""),
                 maxMessageBytes,
                 reception,
                 failures,

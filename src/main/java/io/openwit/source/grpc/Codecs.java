@@ -8,6 +8,8 @@ import io.openwit.gateway.limits.BufferPool;
 import io.openwit.source.Compression;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Map;
+import java.util.Objects;
 
 /// The compressions that clients may use, for every service of the server. gRPC's own gzip codec is not among them,
 /// because it accepts truncated messages and trailing bytes.
@@ -15,20 +17,33 @@ import java.io.InputStream;
 /// Source of the names: the codecs of the OpenTelemetry Collector and of gRPC's C core. `snappy` means framed
 /// snappy, unlike in HTTP.
 final class Codecs {
+    /// By the value of `grpc-encoding`.
+    static final Map<String, Compression> NAMED = Map.of(
+            "identity", Compression.IDENTITY,
+            "gzip", Compression.GZIP,
+            "zstd", Compression.ZSTD,
+            "snappy", Compression.SNAPPY_FRAMED,
+            "deflate", Compression.DEFLATE);
+
+    /// The value of `grpc-accept-encoding`.
+    static final String ADVERTISED = "gzip,zstd,snappy,deflate";
+
     /// Most unused bytes in the arrays for compressed messages.
     private static final int POOLED_BYTES = 2 * Compression.MAX_WHOLE_BYTES;
 
     private Codecs() {}
 
+    /// For the services that gRPC serves itself.
+    ///
     /// @param maxMessageBytes of one message after decompression; a read beyond it throws RESOURCE_EXHAUSTED
     static DecompressorRegistry decompressors(int maxMessageBytes) {
         BufferPool arrays = new BufferPool(Compression.MAX_WHOLE_BYTES, POOLED_BYTES);
-        return DecompressorRegistry.emptyInstance()
-                .with(Codec.Identity.NONE, false)
-                .with(new Decompression("gzip", Compression.GZIP, maxMessageBytes, arrays), true)
-                .with(new Decompression("zstd", Compression.ZSTD, maxMessageBytes, arrays), true)
-                .with(new Decompression("snappy", Compression.SNAPPY_FRAMED, maxMessageBytes, arrays), true)
-                .with(new Decompression("deflate", Compression.DEFLATE, maxMessageBytes, arrays), true);
+        DecompressorRegistry registry = DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
+        for (String name : ADVERTISED.split(",", -1)) {
+            Compression compression = Objects.requireNonNull(NAMED.get(name));
+            registry = registry.with(new Decompression(name, compression, maxMessageBytes, arrays), true);
+        }
+        return registry;
     }
 
     /// gRPC calls [#decompress] when the message has arrived completely, on the thread that reads it.

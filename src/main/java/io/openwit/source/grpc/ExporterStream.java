@@ -26,7 +26,6 @@ import io.openwit.otlp.answer.OtlpAnswers;
 import io.openwit.otlp.answer.RpcStatus;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -279,8 +278,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     @Override
     public void tooMuchAtOnce() {
         failures.count("overload");
-        fail(new RpcStatus(
-                RpcStatus.Code.UNAVAILABLE, Reception.TOO_MUCH, Optional.of(OtlpAnswers.RETRY_DELAY)));
+        fail(Reception.TOO_MUCH_AT_ONCE);
     }
 
     private void fail(RpcStatus refusal) {

@@ -4,27 +4,28 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.grpc.InsecureServerCredentials;
-import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
-import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.openwit.gateway.Gateway;
 import io.openwit.model.GrpcMethod;
 import io.openwit.model.Signal;
+import io.openwit.source.BodyReader;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /// The OTLP/gRPC door: the three `Export` services, the bulk service for exporters, the health service, and any further
 /// services on the same port.
+///
+/// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
 ///
 /// Every limit is set here, even if it equals gRPC's default, because no other component limits the clients.
 ///
@@ -32,6 +33,8 @@ import java.util.concurrent.Executor;
 public final class OtlpGrpcServer implements AutoCloseable {
     /// The label of this door in metrics.
     static final String SOURCE = "grpc";
+
+    static final String IDEMPOTENCY_KEY = "idempotency-key";
 
     /// Bytes that a connection can buffer for a call that asks for no message.
     static final int FLOW_CONTROL_BYTES = 1 << 20;
@@ -71,7 +74,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
     private final BulkService bulk;
     private final HealthService health;
 
-    /// @param virtualThreads runs the calls that may be slow: see [CallThreads]
+    /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
     /// @param others further services on the same port, with their own interceptors; `maxMessageBytes` limits their
     ///     messages, too
     public OtlpGrpcServer(
@@ -80,19 +83,31 @@ public final class OtlpGrpcServer implements AutoCloseable {
             Telemetry telemetry,
             Executor virtualThreads,
             List<ServerServiceDefinition> others) {
+        this(config, gateway, telemetry, virtualThreads, others, Reception.MAX_NANOS);
+    }
+
+    /// @param patienceNanos as in [ExportCall.Door]
+    OtlpGrpcServer(
+            GrpcConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
+            List<ServerServiceDefinition> others, long patienceNanos) {
         this.config = config;
+        ExportCall.Door exports = new ExportCall.Door(
+                gateway,
+                new BodyReader(config.maxMessageBytes()),
+                new Failures(SOURCE, telemetry.metrics()),
+                virtualThreads,
+                patienceNanos);
         ServerCredentials credentials = config.tls()
                 .map(tls -> tls.forGrpc(SOURCE, telemetry.audit()))
                 .orElseGet(InsecureServerCredentials::create);
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                new InetSocketAddress(config.bind(), config.port()), credentials)
-                .directExecutor()
-                .callExecutor(new CallThreads(virtualThreads))
+                new InetSocketAddress(config.bind(), config.port()),
+                GrpcConnection.around(credentials, exports, config.tls().isPresent()))
+                .executor(virtualThreads)
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .addStreamTracerFactory(new Reception.Factory(
                         config.maxMessageBytes(), config.maxMessageBytes()))
-                .addTransportFilter(new ConnectionCounter())
                 .flowControlWindow(FLOW_CONTROL_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
@@ -106,38 +121,21 @@ public final class OtlpGrpcServer implements AutoCloseable {
                 .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(Codecs.decompressors(config.maxMessageBytes()));
-        Failures failures = new Failures(SOURCE, telemetry.metrics());
         List<ServerServiceDefinition> services = new ArrayList<>(others);
-        for (Signal signal : Signal.values()) {
-            services.add(ServerInterceptors.intercept(
-                    service(signal, gateway, config, failures),
-                    new AuthenticationInterceptor(gateway, signal, failures)));
-        }
         bulk = new BulkService(
                 gateway, config.maxMessageBytes(), new Failures(BulkService.SOURCE, telemetry.metrics()));
         services.add(bulk.definition());
-        health = new HealthService(services.stream()
-                .map(service -> service.getServiceDescriptor().getName())
+        health = new HealthService(Stream.concat(
+                Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
+                services.stream().map(service -> service.getServiceDescriptor().getName()))
                 .toList());
         services.add(health.definition());
         server = builder.addServices(services).build();
     }
 
-    /// Most memory for messages that are still arriving: all of them together may be as large as the largest one.
+    /// Most memory for the messages that gRPC collects: all of them together may be as large as the largest one.
     public static long maxArrivingBytes(long maxMessageBytes) {
         return BUFFERS_PER_BYTE * maxMessageBytes;
-    }
-
-    private static ServerServiceDefinition service(
-            Signal signal, Gateway gateway, GrpcConfig config, Failures failures) {
-        GrpcMethod method = GrpcMethod.export(signal);
-        MethodDescriptor<InputStream, byte[]> export = MethodDescriptor.newBuilder(RawBytes.REQUEST, RawBytes.RESPONSE)
-                .setFullMethodName(method.fullName())
-                .setType(MethodType.UNARY)
-                .build();
-        return ServerServiceDefinition.builder(method.service())
-                .addMethod(export, new GrpcExportHandler(gateway, signal, config.maxMessageBytes(), failures))
-                .build();
     }
 
     /// Opens the door.

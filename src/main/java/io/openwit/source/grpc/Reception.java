@@ -8,6 +8,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.openwit.fairness.FairShares;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
@@ -15,7 +18,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the bytes of one call's message while gRPC collects them, and ends the call if there are too many.
+/// Counts the bytes of one call's message while gRPC collects them, and ends the call if there are too many. It
+/// watches all calls but those of `Export`, whose messages have the gateway's permits from their first byte.
 ///
 /// Design note: gRPC's own limit covers only a single message. But the unfinished messages of all calls take memory
 /// before the gateway can take a permit for them. gRPC also logs a stack trace for each message that is too large, so
@@ -23,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC calls this object on the connection's thread. [#onExcess] is called before the call asks for its message.
 final class Reception extends ServerStreamTracer {
-    static final String TOO_MUCH = "too many messages arrive at once";
+    static final RpcStatus TOO_MUCH_AT_ONCE = new RpcStatus(
+            RpcStatus.Code.UNAVAILABLE, "too many messages arrive at once", Optional.of(OtlpAnswers.RETRY_DELAY));
 
     /// What a call does when there are too many bytes. If a call has not set this, gRPC closes it with a status.
     interface Excess {
@@ -171,7 +176,7 @@ final class Reception extends ServerStreamTracer {
             }
             end();
             if (excess == null) {
-                throw Status.UNAVAILABLE.withDescription(TOO_MUCH).asRuntimeException();
+                throw GrpcStatuses.status(TOO_MUCH_AT_ONCE).asRuntimeException();
             }
             excess.tooMuchAtOnce();
         }
@@ -230,8 +235,7 @@ final class Reception extends ServerStreamTracer {
                 .asRuntimeException();
     }
 
-    /// The bytes of an `Export` call count until [#taken], because gRPC keeps the message until the client has ended
-    /// its side of the call.
+    /// The bytes of a call with an [Excess] count until [#taken], because gRPC keeps them until the handler runs.
     @Override
     public void inboundMessageRead(int sequence, long wireBytes, long bytes) {
         messageBytes = 0;

@@ -21,6 +21,7 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.RpcStatus;
 import io.openwit.otlp.answer.RpcStatus.Code;
+import io.openwit.source.BodyReader;
 import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.List;
@@ -181,10 +182,11 @@ final class HttpExportHandler {
         if (!OtlpPath.takes(signal, encoding)) {
             return refusals.unsupported(head.contentType() + " is for logs: POST it to /v1/logs", true);
         }
-        BodyReader.Packing packing = BodyReader.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
+        BodyReader.Packing packing = ContentEncodings.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
         if (packing == null) {
-            return refusals.unsupported("Content-Encoding must be one of " + BodyReader.ENCODINGS + ", identity", json)
-                    .with(Map.of("Accept-Encoding", BodyReader.ENCODINGS));
+            return refusals
+                    .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
+                    .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
         }
         if (head.length() > config.maxPayloadBytes()) {
             return refusals.bodyTooLarge(config.maxPayloadBytes(), json);

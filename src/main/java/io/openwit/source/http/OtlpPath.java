@@ -52,7 +52,7 @@ public enum OtlpPath {
                 .sorted()
                 .collect(Collectors.joining(", "));
         String parameters =
-                "`Content-Type`: " + types + ". `Content-Encoding`: " + BodyReader.ENCODINGS + ". " + HEADERS;
+                "`Content-Type`: " + types + ". `Content-Encoding`: " + ContentEncodings.NAMES + ". " + HEADERS;
         return new HttpPath("POST", path, purpose, CALLERS, parameters, ANSWERS);
     }
 

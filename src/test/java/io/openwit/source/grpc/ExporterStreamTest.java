@@ -59,7 +59,7 @@ class ExporterStreamTest {
 
         assertThat(calls.subList(0, 8)).allMatch(call -> call.end == null);
         assertThat(calls.subList(8, 10)).allMatch(call -> call.end != null
-                && Reception.TOO_MUCH.equals(call.end.getDescription()));
+                && Reception.TOO_MUCH_AT_ONCE.message().equals(call.end.getDescription()));
     }
 
     private ExporterStream open(StuckCall call) {

@@ -1,32 +1,16 @@
-package io.openwit.source.http;
+package io.openwit.source;
 
 import io.netty.buffer.ByteBuf;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.source.Compression;
-import io.openwit.source.SnappyBlock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Copies the bodies of requests into a [RequestBody] as they arrive, and decompresses them when they are complete.
 /// Thread-safe.
-///
-/// Source of the names of compressions: `config/confighttp/compression.go` of the OpenTelemetry Collector.
-final class BodyReader {
-    /// All names that `Content-Encoding` may have.
-    static final String ENCODINGS = Stream.concat(
-            Arrays.stream(Compression.values())
-                    .filter(compression -> compression != Compression.IDENTITY)
-                    .flatMap(compression -> compression.labels().stream()),
-            Stream.of(SnappyBlock.LABEL))
-            .collect(Collectors.joining(", "));
-
+public final class BodyReader {
     /// An event loop decompresses a body only up to these sizes, which takes a few milliseconds at most.
     static final int MAX_QUICK_PACKED_BYTES = 256 << 10;
 
@@ -35,42 +19,31 @@ final class BodyReader {
     /// A compressed body up to this size gives its permits to its content if the gateway has too few for both.
     private static final int MAX_UNCOVERED_BYTES = 16 << 20;
 
-    private static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
-
     private final int maxBytes;
 
     /// Limits the memory that has no permits: large blocks, and bodies up to [#MAX_UNCOVERED_BYTES].
     private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors());
 
-    /// What `Content-Encoding` says about a body.
+    /// How a body is compressed.
     ///
     /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
-    record Packing(Compression compression, boolean mayBeBlock) {}
+    public record Packing(Compression compression, boolean mayBeBlock) {
+        public static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
+    }
 
     /// @param maxBytes of a body, both as it arrives and after decompression
-    BodyReader(int maxBytes) {
+    public BodyReader(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    int maxBytes() {
+    public int maxBytes() {
         return maxBytes;
-    }
-
-    /// The packing for the values of `Content-Encoding`; null if OpenWit does not support them.
-    static @Nullable Packing packing(List<String> encodings) {
-        if (encodings.size() != 1) {
-            return encodings.isEmpty() ? PLAIN : null;
-        }
-        if (SnappyBlock.LABEL.equalsIgnoreCase(encodings.getFirst())) {
-            return new Packing(Compression.SNAPPY_FRAMED, true);
-        }
-        return Compression.ofLabel(encodings.getFirst()).map(known -> new Packing(known, false)).orElse(null);
     }
 
     /// Appends bytes that have arrived.
     ///
     /// @throws LargeBodyException the body is too large
-    void append(ByteBuf bytes, RequestBody body) throws IOException, BodyRefusedException {
+    public void append(ByteBuf bytes, RequestBody body) throws IOException, BodyRefusedException {
         int count = bytes.readableBytes();
         if ((long) body.length() + count > maxBytes) {
             throw new LargeBodyException();
@@ -83,7 +56,7 @@ final class BodyReader {
     /// @return false if the body still has the compressed bytes, and needs [#decompress]
     /// @throws LargeBodyException the content is too large
     /// @throws CorruptBodyException the body does not match its encoding
-    boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
+    public boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
         if (packing.compression == Compression.IDENTITY) {
             return true;
         }
@@ -103,7 +76,7 @@ final class BodyReader {
     }
 
     /// As [#decompressQuickly], for any body. Blocks while as many bodies as there are cores are being decompressed.
-    void decompress(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
+    public void decompress(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
         RequestBody.Rewriter content = (packed, length) -> {
             if (!fill(body, packing, packed, length, maxBytes)) {
                 throw new LargeBodyException();

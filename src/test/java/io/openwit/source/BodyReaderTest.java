@@ -1,4 +1,4 @@
-package io.openwit.source.http;
+package io.openwit.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,13 +10,10 @@ import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.TenantId;
-import io.openwit.source.Compression;
-import io.openwit.source.CorruptBodyException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
-import java.util.List;
 import java.util.SplittableRandom;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -29,7 +26,7 @@ class BodyReaderTest {
     private static final int MAX_BYTES = Compression.MAX_WHOLE_BYTES + (1 << 18);
     private static final int CHUNK_BYTES = 10_000;
 
-    private static final BodyReader.Packing GZIP = BodyReader.packing(List.of("gzip"));
+    private static final BodyReader.Packing GZIP = new BodyReader.Packing(Compression.GZIP, false);
 
     enum Arrival {
         COMPLETE,
@@ -132,7 +129,7 @@ class BodyReaderTest {
     }
 
     private RequestBody newBody() throws BodyRefusedException {
-        return at.gateway.newBody(TenantId.DEFAULT, HttpExportHandler.SOURCE);
+        return at.gateway.newBody(TenantId.DEFAULT, "http");
     }
 
     private long used() {

@@ -1,0 +1,307 @@
+package io.openwit.source.grpc;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.PendingAnswer;
+import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.CountedConnection;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.model.Outcome;
+import io.openwit.model.Outcome.Accepted;
+import io.openwit.model.Outcome.Rejected;
+import io.openwit.model.Outcome.Throttled;
+import io.openwit.model.Outcome.Unavailable;
+import io.openwit.otlp.answer.OtlpAnswers;
+import io.openwit.otlp.answer.RpcStatus;
+import io.openwit.otlp.answer.RpcStatus.Code;
+import io.openwit.source.BodyReader;
+import io.openwit.source.BodyReader.Packing;
+import io.openwit.source.CorruptBodyException;
+import io.openwit.source.LargeBodyException;
+import io.openwit.source.grpc.ArrivingMessage.FramingException;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/// One call of `Export`: authenticates it, receives its message, submits that to the gateway and answers with the
+/// outcome.
+///
+/// The event loop of the connection calls all methods. A large message is decompressed on a virtual thread, which has
+/// the body for that time.
+final class ExportCall {
+    private static final String SOURCE = OtlpGrpcServer.SOURCE;
+
+    /// A message that has used up [Door#patienceNanos] is checked this many times as often from then on.
+    private static final int LATE_CHECKS = 30;
+
+    private final Door door;
+    private final ExportAnswers answers;
+    private final int stream;
+    private final ExportHead head;
+    private final ArrivingMessage message;
+
+    /// Null unless the message is awaited.
+    private @Nullable Caller sender;
+
+    /// Null before the first bytes, and when the message is not awaited any more.
+    private @Nullable RequestBody body;
+
+    /// Why the gateway has no room for the message. It is sent when the client has ended the call, because a client
+    /// resets a call that is answered earlier, and too many resets close its connection.
+    private @Nullable Outcome noRoom;
+
+    private @Nullable PendingAnswer pending;
+    private @Nullable ChannelFuture answer;
+    private @Nullable Future<?> deadline;
+    private @Nullable Future<?> slowCheck;
+
+    /// Whether the call has its answer, or cannot get one any more.
+    private boolean isOver;
+
+    /// What the calls of a server share.
+    ///
+    /// @param patienceNanos a message that has been arriving for this long is refused if other requests need room
+    record Door(Gateway gateway, BodyReader bodies, Failures failures, Executor virtualThreads, long patienceNanos) {}
+
+    ExportCall(Door door, ExportAnswers answers, int stream, ExportHead head) {
+        this.door = door;
+        this.answers = answers;
+        this.stream = stream;
+        this.head = head;
+        message = new ArrivingMessage(door.bodies, head.compression());
+    }
+
+    /// Admits or refuses the call by its headers alone.
+    void begin(Peer peer, CountedConnection connection) {
+        try {
+            switch (door.gateway.authenticate(peer, head.signal())) {
+                case Authentication.Known(Caller caller) -> admit(caller, connection);
+                case Authentication.Refused refused -> answer(refused.outcome());
+            }
+        } catch (FramingException | RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private void admit(Caller caller, CountedConnection connection) throws FramingException {
+        Throttled overQuota = door.gateway.count(caller, () -> connection, SOURCE);
+        if (overQuota != null) {
+            answer(overQuota);
+            return;
+        }
+        long timeout = head.timeoutNanos();
+        if (timeout == ExportHead.BAD_TIMEOUT) {
+            throw new FramingException(Code.INTERNAL, "grpc-timeout is not a timeout");
+        }
+        if (timeout != ExportHead.NO_TIMEOUT) {
+            deadline = answers.loop().schedule(this::expire, timeout, NANOSECONDS);
+        }
+        sender = caller;
+    }
+
+    /// @param bytes borrowed until this returns
+    void content(ByteBuf bytes, boolean isLast) {
+        if (sender != null && bytes.isReadable()) {
+            append(sender, bytes);
+        }
+        if (isLast) {
+            end();
+        } else if (body != null && slowCheck == null) {
+            checkLater(door.patienceNanos, false);
+        }
+    }
+
+    private void append(Caller caller, ByteBuf bytes) {
+        try {
+            if (body == null) {
+                body = door.gateway.newBody(caller.tenant(), SOURCE);
+            }
+            message.append(bytes, body);
+        } catch (BodyRefusedException e) {
+            stopReceiving();
+            noRoom = e.outcome();
+        } catch (IOException | RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    /// Refuses a slow message if the gateway lacks room for another request in the given time.
+    ///
+    /// @param isLate whether the message has used up its time already
+    private void checkLater(long nanos, boolean isLate) {
+        long shortages = door.gateway.shortages();
+        Runnable check = () -> {
+            if (isLate && door.gateway.shortages() != shortages) {
+                refuse("overload", Reception.TOO_MUCH_AT_ONCE);
+            } else {
+                checkLater(door.patienceNanos / LATE_CHECKS, true);
+            }
+        };
+        slowCheck = answers.loop().schedule(check, nanos, NANOSECONDS);
+    }
+
+    /// The client has ended its side of the call.
+    void end() {
+        Caller caller = sender;
+        RequestBody whole = body;
+        body = null;
+        stopReceiving();
+        if (noRoom != null) {
+            answer(noRoom);
+        } else if (caller != null && whole != null) {
+            unpack(caller, whole);
+        } else if (caller != null) {
+            refuse("malformed", new RpcStatus(Code.INVALID_ARGUMENT, "the call has no message"));
+        }
+    }
+
+    private void unpack(Caller caller, RequestBody whole) {
+        try {
+            Packing packing = message.end();
+            if (door.bodies.decompressQuickly(packing, whole)) {
+                submit(caller, whole);
+            } else {
+                door.virtualThreads.execute(() -> unpackSlowly(caller, whole, packing));
+            }
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
+            finish(whole, null, e);
+        }
+    }
+
+    /// Runs on a virtual thread.
+    private void unpackSlowly(Caller caller, RequestBody whole, Packing packing) {
+        try {
+            door.bodies.decompress(packing, whole);
+            onLoop(whole, () -> submit(caller, whole));
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
+            onLoop(whole, () -> finish(whole, null, e));
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the callback does not throw
+    private void submit(Caller caller, RequestBody whole) {
+        try {
+            String key = head.header(OtlpGrpcServer.IDEMPOTENCY_KEY);
+            pending = door.gateway.submit(
+                    new ExportRequest(caller, head.signal(), Encoding.PROTOBUF, whole, key, SOURCE));
+        } catch (RuntimeException | Error e) {
+            finish(whole, null, e);
+            return;
+        }
+        if (isOver) {
+            pending.undelivered();
+        }
+        pending.outcome().whenComplete((outcome, mistake) -> onLoop(whole, () -> finish(whole, outcome, mistake)));
+    }
+
+    /// Any thread may call this.
+    private void onLoop(RequestBody whole, Runnable step) {
+        try {
+            answers.loop().execute(step);
+        } catch (RejectedExecutionException _) {
+            whole.close(); // the server has stopped, and has closed the connection
+        }
+    }
+
+    /// @param outcome null if there is a failure
+    private void finish(RequestBody whole, @Nullable Outcome outcome, @Nullable Throwable failure) {
+        whole.close();
+        if (failure != null) {
+            fail(failure);
+            return;
+        }
+        try {
+            answer(Objects.requireNonNull(outcome));
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    /// The stream is closed. If its answer has not been written, the client has cancelled the call, or the connection
+    /// broke. A request in flight goes on, and its rows stay in the WAL.
+    void closed() {
+        over();
+        if (pending != null && (answer == null || !answer.isSuccess())) {
+            pending.undelivered();
+        }
+    }
+
+    private void expire() {
+        closed();
+        answers.cancel(stream);
+    }
+
+    /// The gateway has already counted a refusal.
+    private void answer(Outcome outcome) {
+        switch (outcome) {
+            case Accepted accepted -> accept(OtlpAnswers.responseProtobuf(accepted));
+            case Rejected rejected -> refuse(OtlpAnswers.status(rejected));
+            case Throttled throttled -> refuse(OtlpAnswers.status(throttled));
+            case Unavailable unavailable -> refuse(OtlpAnswers.status(unavailable));
+        }
+    }
+
+    private void fail(Throwable failure) {
+        switch (failure) {
+            case BodyRefusedException refused -> answer(refused.outcome());
+            case LargeBodyException _ -> refuse("too_large", new RpcStatus(
+                    Code.RESOURCE_EXHAUSTED, "the message is larger than " + door.bodies.maxBytes() + " bytes"));
+            case CorruptBodyException corrupt ->
+                refuse("malformed", new RpcStatus(Code.INVALID_ARGUMENT, corrupt.reason()));
+            case FramingException framing -> refuse("malformed", framing.status());
+            default -> refuse(door.failures.refusal(head.signal(), failure));
+        }
+    }
+
+    /// Refuses the call and counts that, as the gateway does not see this refusal.
+    private void refuse(String reason, RpcStatus refusal) {
+        door.failures.count(reason);
+        refuse(refusal);
+    }
+
+    private void refuse(RpcStatus refusal) {
+        if (!isOver) {
+            over();
+            answer = answers.refuse(stream, refusal);
+        }
+    }
+
+    private void accept(byte[] response) {
+        if (!isOver) {
+            over();
+            answer = answers.accept(stream, response);
+        }
+    }
+
+    private void over() {
+        isOver = true;
+        stopReceiving();
+        if (deadline != null) {
+            deadline.cancel(false);
+            deadline = null;
+        }
+    }
+
+    /// Further bytes of the call are discarded.
+    private void stopReceiving() {
+        sender = null;
+        if (body != null) {
+            body.close();
+            body = null;
+        }
+        if (slowCheck != null) {
+            slowCheck.cancel(false);
+        }
+    }
+}
