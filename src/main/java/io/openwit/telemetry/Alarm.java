@@ -321,6 +321,10 @@ public enum Alarm {
             "storage-slow",
             "With `per_stream`, storage has not ended a stream for 5 minutes, although the connection is alive.",
             "Restart storage if it hangs."),
+    STORAGE_SQL_FAILED(
+            "storage-sql-failed",
+            "The SQL engine cannot be opened. Rows are stored, but queries fail.",
+            "Repair the cause that the alarm names. Each query tries again, and a success ends the alarm."),
     STORAGE_STATE_DAMAGED(
             "storage-state-damaged",
             "A small file in which storage keeps its state is damaged. The alarm says whether rows are missing.",

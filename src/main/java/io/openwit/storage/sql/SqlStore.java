@@ -12,6 +12,7 @@ import io.openwit.model.Signal;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -78,8 +79,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         try {
             if (engine == null && !closed) {
                 engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+                store.telemetry.alarms().clear(Alarm.STORAGE_SQL_FAILED);
             }
-        } catch (SQLException | LinkageError e) {
+        } catch (SQLException | IOException | LinkageError e) {
+            store.telemetry.alarms().raise(Alarm.STORAGE_SQL_FAILED, e.toString());
             throw new IOException("the SQL engine of storage failed: " + e.getMessage(), e);
         } finally {
             lock.unlock();

@@ -1,0 +1,36 @@
+package io.openwit.storage.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.disk.FileDisk;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FailedEngineTest {
+    @Test
+    void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
+        Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
+        try (Store store = Store.open(new FileDisk(), RunningStorage.config(dir), RunningStorage.CLOCKS, telemetry);
+                LandedCopies copies = new LandedCopies(store);
+                RootAllocator allocator = new RootAllocator();
+                SqlStore sql = new SqlStore(store, copies, allocator, Thread.ofPlatform())) {
+            Path obstacle = Files.createDirectory(dir.resolve("tmp/shape.parquet"));
+
+            assertThatThrownBy(sql::openEngine).isInstanceOf(IOException.class);
+            assertThat(telemetry.alarms().standing().get("storage-sql-failed")).contains("shape.parquet");
+
+            Files.delete(obstacle);
+            sql.openEngine();
+            assertThat(telemetry.alarms().standing()).isEmpty();
+        }
+    }
+}
