@@ -1,5 +1,6 @@
 package io.openwit.wal;
 
+import io.openwit.disk.BlockAppender;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import java.io.IOException;
@@ -72,6 +73,7 @@ final class HeadsFile {
         private final FrameWalk in;
         private final Segment segment;
         private final Quarantine quarantine;
+        private final BlockAppender groups;
         private final HeadsWriter heads;
         private final long limit;
         private int lastCrc;
@@ -80,7 +82,10 @@ final class HeadsFile {
             this.in = in;
             this.segment = segment;
             this.quarantine = quarantine;
-            heads = new HeadsWriter(new GroupWriter(), out::write, segment.header().nonce());
+            groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
+            // The offset is not needed, because the groups come in order and without gaps.
+            GroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
+            heads = new HeadsWriter(new GroupWriter(), target, segment.header().nonce());
             limit = segment.end() - segment.first();
         }
 
@@ -95,6 +100,7 @@ final class HeadsFile {
                     lastCrc = group.crc();
                 }
             }
+            groups.flush();
             return heads.finish(out, segment.end(), lastCrc);
         }
 

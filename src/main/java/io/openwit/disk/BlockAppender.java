@@ -1,0 +1,75 @@
+package io.openwit.disk;
+
+import static io.openwit.disk.DiskFile.BLOCK_BYTES;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/// Appends to a file that will not be read soon. It gathers [#PIECE_BYTES] and writes them past the page cache, which
+/// takes a quarter of the CPU time of a write through the cache.
+///
+/// Used by one thread at a time, for one file after the other. After an [IOException], only [#begin] may be called.
+public final class BlockAppender {
+    public static final int PIECE_BYTES = 1 << 20;
+
+    /// Mirrors the file from [#offset] on.
+    private final ByteBuffer memory =
+            ByteBuffer.allocateDirect(PIECE_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES).slice(0, PIECE_BYTES);
+
+    private DiskFile file;
+
+    /// The beginning of a block of the file.
+    private long offset;
+
+    /// The unwritten bytes reach from this index to the position of [#memory].
+    private int from;
+
+    /// @param at offset of the first byte that is appended
+    public BlockAppender(DiskFile file, long at) {
+        this.file = file;
+        begin(file, at);
+    }
+
+    /// Continues with another file, and drops the bytes that are not written.
+    ///
+    /// @param at offset of the first byte that is appended
+    public void begin(DiskFile next, long at) {
+        file = next;
+        from = (int) (at % BLOCK_BYTES);
+        offset = at - from;
+        memory.clear().position(from);
+    }
+
+    /// Appends `buffers[0]` to `buffers[count - 1]`, each from position to limit. They are borrowed until this returns.
+    public void append(ByteBuffer[] buffers, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            ByteBuffer bytes = buffers[i];
+            for (int at = bytes.position(); at < bytes.limit();) {
+                int part = Math.min(bytes.limit() - at, memory.remaining());
+                memory.put(memory.position(), bytes, at, part).position(memory.position() + part);
+                at += part;
+                if (!memory.hasRemaining()) {
+                    writePiece();
+                }
+            }
+        }
+    }
+
+    /// Writes the bytes that wait. It does not force them.
+    public void flush() throws IOException {
+        writeCached(memory.position());
+    }
+
+    private void writePiece() throws IOException {
+        writeCached(Math.ceilDiv(from, BLOCK_BYTES) * BLOCK_BYTES); // the rest of a block that the file has begun
+        file.writeBlocks(memory.slice(from, PIECE_BYTES - from), offset + from);
+        begin(file, offset + PIECE_BYTES);
+    }
+
+    private void writeCached(int to) throws IOException {
+        if (to > from) {
+            file.write(new ByteBuffer[] {memory.slice(from, to - from)}, 1, offset + from);
+            from = to;
+        }
+    }
+}
