@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A request in progress. It is answered when it has been read and each batch with its rows has an outcome.
 ///
-/// Synchronised on itself: a worker reads the request, and delivery threads report outcomes.
+/// Synchronised on itself: a worker reads the request, and other threads report outcomes.
 final class PendingRequest implements PendingAnswer {
     private static final Outcome NOT_KEPT =
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");

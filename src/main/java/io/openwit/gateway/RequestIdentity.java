@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// In the last two cases [UnacknowledgedRequests] passes the name on to the next equal request, once. No name
 /// depends on the routes, so a repeat is recognised by each node that still has the same resources.
 ///
-/// Synchronised on itself: a worker names the rows, delivery threads report outcomes, and the door may report at any
+/// Synchronised on itself: a worker names the rows, other threads report outcomes, and the door may report at any
 /// time that the client is gone.
 final class RequestIdentity {
     /// Need not be secret, because the fingerprints of the parts are keyed.
