@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.ipc.ArrowStreamReader;
@@ -225,6 +226,25 @@ class ArchiveTest {
         drain();
 
         assertThat(allTexts()).containsExactly("a", "b");
+    }
+
+    @Test
+    void largeAndSmallBatchesOfAStreamKeepTheirOrder() throws Exception {
+        SplittableRandom random = new SplittableRandom(7);
+        List<String> sent = new ArrayList<>();
+        for (int length : new int[] {10, 700_000, 10, 700_000, 10, 100_000, 10}) {
+            // Random characters do not compress.
+            sent.add(new String(random.ints(length, ' ', '~').toArray(), 0, length));
+            wal.append(TestBatches.logs(ACME, sent.getLast()));
+            if (sent.size() == 5) {
+                drain();
+            }
+        }
+
+        drain();
+
+        assertThat(allTexts().equals(sent)).as("the archive has the texts that were sent").isTrue();
+        assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
     @Test

@@ -115,6 +115,23 @@ class MetastoreTest {
         wal.close();
     }
 
+    /// The thread of a follower wakes more often than the metastore's rounds are due.
+    @Test
+    void aMetastoreThatRestsWritesNothingBeforeItsNextRound() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a"));
+        metastore.step();
+        metastore.awaitWork(1);
+        wal.append(TestBatches.logs(ACME, "b"));
+
+        clocks.advanceMillis(499);
+        metastore.step();
+        assertThat(follower.unreadBytes()).isPositive();
+
+        clocks.advanceMillis(1);
+        metastore.step();
+        assertThat(follower.lagBytes()).isZero();
+    }
+
     @Test
     void everyBatchGetsARowAndThePositionFollows() throws Exception {
         BatchId first = wal.append(TestBatches.logs(ACME, "a", "b"));
