@@ -1,7 +1,7 @@
 package io.openwit.gateway.limits;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Reuses byte arrays. Their capacities are powers of two and the size of the largest request. Thread-safe.
@@ -12,7 +12,7 @@ public final class BufferPool {
 
     private final int maxCapacity;
     private final long maxPooledBytes;
-    private final Queue<byte[]>[] free;
+    private final Deque<byte[]>[] free;
     private final AtomicLong pooledBytes = new AtomicLong();
 
     /// @param maxCapacity capacity of the largest array
@@ -24,10 +24,10 @@ public final class BufferPool {
     }
 
     @SuppressWarnings({"unchecked", "rawtypes"}) // Java cannot create an array of a generic type
-    private static Queue<byte[]>[] queues(int count) {
-        Queue<byte[]>[] queues = new Queue[count];
+    private static Deque<byte[]>[] queues(int count) {
+        Deque<byte[]>[] queues = new Deque[count];
         for (int i = 0; i < count; i++) {
-            queues[i] = new ConcurrentLinkedQueue<>();
+            queues[i] = new ConcurrentLinkedDeque<>();
         }
         return queues;
     }
@@ -39,8 +39,9 @@ public final class BufferPool {
         return (int) Math.min(maxCapacity, (long) FIRST_CAPACITY << indexOf(bytes));
     }
 
+    /// The array that was returned last comes first, because it is most likely still in the processor's cache.
     byte[] take(int capacity) {
-        byte[] array = free[indexOf(capacity)].poll();
+        byte[] array = free[indexOf(capacity)].pollLast();
         if (array == null) {
             return new byte[capacity + RequestBody.SLACK_BYTES];
         }
