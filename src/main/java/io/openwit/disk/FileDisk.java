@@ -35,7 +35,6 @@ public final class FileDisk implements Disk {
     /// [DiskFile#BLOCK_BYTES].
     private static final int DIRECT_BYTES = 1 << 20;
 
-
     @Override
     public DiskFile create(Path path) throws IOException {
         return new ChannelFile(path, FileChannel.open(path, CREATE, TRUNCATE_EXISTING, READ, WRITE), false);

@@ -86,7 +86,8 @@ final class BatchInsert {
         }
 
         void numbers(int index, Function<BatchRow, @Nullable Long> value) throws SQLException {
-            @Nullable Long[] column = new Long[batches.size()];
+            @Nullable
+            Long[] column = new Long[batches.size()];
             for (int i = 0; i < column.length; i++) {
                 column[i] = value.apply(batches.get(i));
             }

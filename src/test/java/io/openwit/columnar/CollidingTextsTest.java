@@ -42,7 +42,8 @@ class CollidingTextsTest {
                 byte[] bytes = ("a".repeat(length + changed) + "b" + "a".repeat(length + Bytes.SLACK)).getBytes(UTF_8);
                 long[] slices = {Slice.of(0, length), Slice.of(length, length), Slice.of(0, length)};
                 TextKeys keys = new TextKeys(3);
-                new Fingerprint(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3], keys);
+                new Fingerprint(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3],
+                        keys);
                 Arrays.fill(keys.hashes, 7);
                 int[] numbers = new int[3];
 

@@ -74,8 +74,8 @@ class JoinedMessagesTest {
         BlockingQueue<byte[]> headers = new LinkedBlockingQueue<>();
         Server server = serverThatKeeps(headers);
         ManagedChannel channel = NettyChannelBuilder.forAddress(
-                        server.getListenSockets().getFirst(),
-                        JoinedMessages.unwrapping(InsecureChannelCredentials.create()))
+                server.getListenSockets().getFirst(),
+                JoinedMessages.unwrapping(InsecureChannelCredentials.create()))
                 .build();
         try {
             ClientCall<InputStream, byte[]> call = channel.newCall(FlightPut.JOINED, CallOptions.DEFAULT);

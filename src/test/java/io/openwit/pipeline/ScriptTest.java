@@ -148,8 +148,8 @@ class ScriptTest {
         Path cache = Path.of(run("prepare").out().strip());
 
         try (var files = Files.walk(home.resolve("cache"))) {
-            assertThat(files).filteredOn(cache::startsWith).contains(cache).allSatisfy(file ->
-                    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+            assertThat(files).filteredOn(cache::startsWith).contains(cache)
+                    .allSatisfy(file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                             .endsWith(Files.isDirectory(file) ? "r-xr-x" : "r--r--"));
         }
     }
