@@ -19,9 +19,7 @@ final class Expander {
     /// @param starts if the numbers are the entries of maps, and the maps are repeated: where each map begins
     void layOut(Ints values, Validity present, Repeats repeats, @Nullable Ints starts) {
         if (repeats.runs() == 0) {
-            out.node(values.size, present.nulls());
-            present.layOut(values.size, out);
-            out.buffer(values);
+            layOut(values.size, present, values);
             return;
         }
         numbers.truncate(0);
@@ -36,9 +34,7 @@ final class Expander {
             done = end;
         }
         append(values, present, done, values.size);
-        out.node(numbers.size, validity.nulls());
-        validity.layOut(numbers.size, out);
-        out.buffer(numbers);
+        layOut(numbers.size, validity, numbers);
     }
 
     private void append(Ints values, Validity present, int from, int end) {
@@ -63,28 +59,37 @@ final class Expander {
         }
     }
 
-    /// Writes where each map begins, and the end of the last one.
+    /// Writes the node and the validity of a column of maps, where each map begins, and the end of the last one.
     ///
     /// @return number of entries, with those of the copies
-    int layOutStarts(Ints starts, Repeats repeats) {
+    int layOutMaps(Ints starts, Validity present, Repeats repeats) {
+        if (repeats.runs() == 0) {
+            layOut(starts.size - 1, present, starts);
+            return starts.array[starts.size - 1];
+        }
         numbers.truncate(0);
         numbers.room(starts.size + repeats.allCopies());
-        int[] to = numbers.array;
-        int at = 0;
-        int copiedEntries = 0;
+        validity.reset();
+        int[] ends = numbers.array;
+        ends[0] = 0;
+        int maps = 0;
         int run = 0;
-        for (int i = 0; i < starts.size; i++) {
-            int start = starts.array[i];
-            to[at++] = start + copiedEntries;
-            if (run < repeats.runs() && repeats.index(run) == i) {
-                int entries = starts.array[i + 1] - start;
-                for (int left = repeats.copies(run++); left > 0; left--) {
-                    copiedEntries += entries;
-                    to[at++] = start + copiedEntries;
-                }
+        for (int i = 0; i < starts.size - 1; i++) {
+            int entries = starts.array[i + 1] - starts.array[i];
+            int times = run < repeats.runs() && repeats.index(run) == i ? 1 + repeats.copies(run++) : 1;
+            validity.fill(maps, !present.isMissing(i), times);
+            for (int end = ends[maps]; times > 0; times--) {
+                end += entries;
+                ends[++maps] = end;
             }
         }
-        out.buffer(numbers);
-        return to[at - 1];
+        layOut(maps, validity, numbers);
+        return ends[maps];
+    }
+
+    private void layOut(int count, Validity present, Ints buffer) {
+        out.node(count, present.nulls());
+        present.layOut(count, out);
+        out.buffer(buffer);
     }
 }

@@ -200,10 +200,9 @@ public final class MapColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        // A map that is repeated is never null, and neither is the struct of an entry.
-        out.node(rows(), validity.nulls());
-        validity.layOut(rows(), out);
-        out.node(out.expander.layOutStarts(offsets, repeats), 0);
+        int entries = out.expander.layOutMaps(offsets, validity, repeats);
+        // The struct of an entry is never null.
+        out.node(entries, 0);
         out.noBuffer();
         out.expander.layOut(keys.indices, keys.validity, repeats, offsets);
         out.expander.layOut(values.indices, values.validity, repeats, offsets);
