@@ -296,6 +296,14 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
 
         @Override
         void write(HttpAnswer answer) {
+            if (probe == null) {
+                send(answer);
+            } else {
+                probe.answer(() -> send(answer));
+            }
+        }
+
+        private void send(HttpAnswer answer) {
             // A client that has not got `100 Continue` may send its body or its next request.
             isLast |= answer.closes() || awaitsContinue || client.loop().exports().isClosing();
             String connection = isLast ? "close" : isHttp10 ? "keep-alive" : "";
