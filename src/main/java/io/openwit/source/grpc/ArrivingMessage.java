@@ -50,12 +50,14 @@ final class ArrivingMessage {
     }
 
     /// @param bytes borrowed until this returns
+    /// @param mayReserve whether the body takes memory for bytes that are only announced, which saves copies
     /// @throws LargeBodyException the prefix announces too many bytes
-    void append(ByteBuf bytes, RequestBody body) throws IOException, BodyRefusedException {
+    void append(ByteBuf bytes, RequestBody body, boolean mayReserve) throws IOException, BodyRefusedException {
         while (prefixBytes < PREFIX_BYTES && bytes.isReadable()) {
             prefix = prefix << Byte.SIZE | bytes.readUnsignedByte();
             if (++prefixBytes == PREFIX_BYTES) {
-                announce(body);
+                announce();
+                body.expect(mayReserve ? missingBytes : 0);
             }
         }
         if (bytes.readableBytes() > missingBytes) {
@@ -65,7 +67,7 @@ final class ArrivingMessage {
         bodies.append(bytes, body);
     }
 
-    private void announce(RequestBody body) throws IOException, BodyRefusedException {
+    private void announce() throws IOException {
         if (flags() > 1) {
             throw new FramingException(Code.INTERNAL, "the prefix of the message has reserved bits");
         }
@@ -76,7 +78,6 @@ final class ArrivingMessage {
         if (missingBytes > bodies.maxBytes()) {
             throw new LargeBodyException();
         }
-        body.expect(missingBytes);
     }
 
     /// Checks that the message is complete, and returns how it is packed.

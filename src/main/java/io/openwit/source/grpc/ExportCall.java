@@ -45,6 +45,10 @@ final class ExportCall {
     /// A message that has used up [Door#patienceNanos] is checked this many times as often from then on.
     private static final int LATE_CHECKS = 30;
 
+    /// Messages reserve their announced size only while less than this share of the gateway's memory is in use. So
+    /// calls that stall after their prefixes leave room for others.
+    private static final double RESERVED_SHARE = 0.25;
+
     private final Door door;
     private final ExportAnswers answers;
     private final int stream;
@@ -127,7 +131,7 @@ final class ExportCall {
             if (body == null) {
                 body = door.gateway.newBody(caller.tenant(), SOURCE);
             }
-            message.append(bytes, body);
+            message.append(bytes, body, door.gateway.usedShare() < RESERVED_SHARE);
         } catch (BodyRefusedException e) {
             stopReceiving();
             noRoom = e.outcome();

@@ -266,6 +266,17 @@ class ExportFramesTest {
     }
 
     @Test
+    void callsThatStallAfterTheirPrefixesLeaveRoomForOthers() throws Exception {
+        byte[] prefix = Arrays.copyOf(message(0, new byte[RequestBody.MAX_EXPECTED_BYTES]), 5);
+        for (int i = 0; i < 128; i++) {
+            client.data(client.call(headers()), prefix, false);
+        }
+
+        assertThat(export(headers(), MESSAGE)).isEqualTo(OK);
+        assertThat(behind.gateway.usedShare()).isLessThan(0.5);
+    }
+
+    @Test
     void aCallWithoutRoomIsAnsweredWhenItsClientHasEndedIt() throws Exception {
         List<RequestBody> others = fillGateway();
         int stream = client.call(headers());
