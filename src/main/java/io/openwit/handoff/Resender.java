@@ -104,9 +104,16 @@ public final class Resender implements AutoCloseable {
                 Optional.empty());
         OutgoingBatch flight = sentRows.messages(messages, metadata);
         Sent batch = new Sent(id, signal, flight, flight.bytes());
-        await(() -> !isFinishing(signal)
-                && (inFlightBytes == 0 || inFlightBytes + batch.bytes <= config.maxInFlightBytes()));
+        if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {
+            // Only the end of a stream makes room.
+            streams.values().forEach(PutStream::finish);
+        }
+        await(() -> !isFinishing(signal) && hasRoomFor(batch));
         put(batch);
+    }
+
+    private boolean hasRoomFor(Sent batch) {
+        return inFlightBytes == 0 || inFlightBytes + batch.bytes <= config.maxInFlightBytes();
     }
 
     private boolean isFinishing(Signal signal) {

@@ -58,6 +58,7 @@ class ArchiveFilesTest {
     private final List<ArchiveDamage> damages = new ArrayList<>();
     private final List<String> refusals = new ArrayList<>();
     private long resumed;
+    private long maxInFlightBytes = 1 << 20;
     private long mostBatches = 1_000;
     private FollowedWal wal;
     private Archive archive;
@@ -391,6 +392,22 @@ class ArchiveFilesTest {
 
     @Test
     @Timeout(60)
+    void aStreamWithoutAnswersEndsWhenNoFurtherBatchFitsInFlight() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.append(TestBatches.logs(ACME, "b"));
+        wal.append(TestBatches.logs(ACME, "c"));
+        drain();
+        maxInFlightBytes = 1;
+
+        try (FakeStorage storage = new FakeStorage(0)) {
+            storage.react((id, answers) -> {});
+            assertThat(restore(storage, ArchiveSelection.ALL, Acknowledge.PER_STREAM).answered()).isEqualTo(3);
+            assertThat(storage.streams()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    @Timeout(60)
     void aDamagedBatchIsNotSentAndTheOthersAre() throws Exception {
         wal.append(TestBatches.logs(ACME, "a"));
         wal.append(TestBatches.logs(ACME, "b"));
@@ -450,7 +467,7 @@ class ArchiveFilesTest {
     private ArchiveRestore.Counts restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
             throws Exception {
         HandoffConfig config = new HandoffConfig(
-                new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, 1 << 20,
+                new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
                 Duration.ofSeconds(3));
         try (Resender endpoint = new Resender(config, new RealClocks())) {
             return new ArchiveRestore(reader(), selection, RestoreShare.all(), damages::add, counts -> {})
