@@ -110,6 +110,7 @@ public final class Archive implements Stepper, AutoCloseable {
 
     private @Nullable PositionFile state;
     private @Nullable ArchiveDay day;
+    private final LargeWrites writes = new LargeWrites();
     private @Nullable BatchId last;
     private @Nullable BatchId sureLast;
     private WalPosition readTo;
@@ -351,7 +352,7 @@ public final class Archive implements Stepper, AutoCloseable {
             if (date != null) {
                 compaction.dayGoesOn(date);
                 day = ArchiveDay.open(
-                        config, disk, date, note.catalogueBytes(), last, !stall.isFailing(), this::damaged);
+                        config, disk, writes, date, note.catalogueBytes(), last, !stall.isFailing(), this::damaged);
                 isRebuilt = note.catalogueBytes() > 0 && day.catalogueBytes() != note.catalogueBytes();
             }
         } catch (IOException | RuntimeException e) {
@@ -486,7 +487,7 @@ public final class Archive implements Stepper, AutoCloseable {
             note(date, 0);
         }
         ArchiveDay opened = ArchiveDay.open(
-                config, disk, date, fresh ? 0 : ArchiveDay.ALL, sureLast, !stall.isFailing(), this::damaged);
+                config, disk, writes, date, fresh ? 0 : ArchiveDay.ALL, sureLast, !stall.isFailing(), this::damaged);
         day = opened;
         note(date, opened.catalogueBytes());
         return opened;

@@ -96,7 +96,7 @@ final class ArchiveDay implements Closeable {
     private final Set<ArchiveStream> dirty = new LinkedHashSet<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
-    private final LargeWrites writes = new LargeWrites();
+    private final LargeWrites writes;
 
     /// Opens the day and truncates data that the catalogue does not cover.
     ///
@@ -104,6 +104,7 @@ final class ArchiveDay implements Closeable {
     /// nothing else is truncated, because the forced lengths are unknown. A stream that does not end with a complete
     /// batch is then not continued.
     ///
+    /// @param writes borrowed until the day is closed; all days share its memory
     /// @param sureBytes forced length of the catalogue; [#ALL] for a day that was closed earlier
     /// @param last batches of this node after this one are read from the WAL again; null if unknown
     /// @param forcedAtOnce whether the whole file system may be forced at once, which also reports errors in other
@@ -112,6 +113,7 @@ final class ArchiveDay implements Closeable {
     static ArchiveDay open(
             ArchiveConfig config,
             Disk disk,
+            LargeWrites writes,
             LocalDate date,
             long sureBytes,
             @Nullable BatchId last,
@@ -130,7 +132,7 @@ final class ArchiveDay implements Closeable {
             CatalogueRebuild.run(disk, dir, last, damage);
         }
         DiskFile catalogue = disk.exists(path) ? disk.open(path) : disk.create(path);
-        ArchiveDay day = new ArchiveDay(config, disk, date, dir, catalogue);
+        ArchiveDay day = new ArchiveDay(config, disk, writes, date, dir, catalogue);
         try {
             day.volume = forcedAtOnce ? disk.volume(dir).orElse(null) : null;
             if (whole) {
@@ -155,7 +157,9 @@ final class ArchiveDay implements Closeable {
         }
     }
 
-    private ArchiveDay(ArchiveConfig config, Disk disk, LocalDate date, Path dir, DiskFile catalogue) {
+    private ArchiveDay(
+            ArchiveConfig config, Disk disk, LargeWrites writes, LocalDate date, Path dir, DiskFile catalogue) {
+        this.writes = writes;
         this.config = config;
         this.disk = disk;
         this.date = date;
@@ -294,6 +298,7 @@ final class ArchiveDay implements Closeable {
     /// Closes the files. Unforced data is truncated at the next start.
     @Override
     public void close() throws IOException {
+        writes.discard();
         IOException failed = null;
         for (ArchiveStream stream : opened) {
             DiskFile handle = stream.handle;

@@ -13,7 +13,7 @@ import java.util.Map;
 
 /// Appends bytes to streams. The few streams that get large batches each have a [BlockAppender] until [#finish].
 ///
-/// Owned by the archive's thread. After an [IOException] the object is unusable.
+/// Owned by the archive's thread. After an [IOException], [#discard] must be called.
 final class LargeWrites {
     /// A stream gets an appender with a batch of this size.
     static final int LARGE_BYTES = 64 << 10;
@@ -52,8 +52,13 @@ final class LargeWrites {
     void finish() throws IOException {
         for (BlockAppender appender : appenders.values()) {
             appender.flush();
-            spares.push(appender);
         }
+        discard();
+    }
+
+    /// Drops the bytes that wait, and keeps their memory for other streams.
+    void discard() {
+        spares.addAll(appenders.values());
         appenders.clear();
     }
 }

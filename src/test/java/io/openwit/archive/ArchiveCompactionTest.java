@@ -349,8 +349,8 @@ class ArchiveCompactionTest {
         archive.close();
         clocks.advanceMillis(3_600_000);
         ArchiveDay day = ArchiveDay.open(
-                largeFiles(), new FileDisk(), DAY, Files.size(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME)),
-                null, true, what -> {});
+                largeFiles(), new FileDisk(), new LargeWrites(), DAY,
+                Files.size(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME)), null, true, what -> {});
         day.end();
         day.force();
         day.close();

@@ -75,6 +75,20 @@ class LargeWritesTest {
                 .containsExactly(LARGE_BYTES - 1, 0, 0, 0, 0, LARGE_BYTES);
     }
 
+    @Test
+    void discardedBytesReachNoFile() throws IOException {
+        Written failed = create();
+        append(failed, LARGE_BYTES);
+
+        writes.discard();
+        Written next = create();
+        append(next, LARGE_BYTES);
+        writes.finish();
+
+        assertThat(failed.stream.path).isEmptyFile();
+        assertThat(next.stream.path).hasBinaryContent(next.expected.toByteArray());
+    }
+
     /// An operator may put a copy from a backup in the place of an open file.
     @Test
     void aFileThatHasTakenTheNameStaysAsItIs() throws IOException {
