@@ -14,7 +14,7 @@ final class ThreadShares {
     /// A kind of thread, with the beginnings of the threads' names.
     enum ThreadKind {
         LOAD("load", SustainedBench.LOAD_THREAD, "HttpClient-"),
-        GATEWAY("gateway and HTTP", "gateway-", "otlp-http"),
+        GATEWAY("gateway and doors", "gateway-", "otlp-"),
         WAL("WAL and archive", "wal-", "archive"),
         HANDOFF("handoff over Flight", "handoff", "grpc-"),
 

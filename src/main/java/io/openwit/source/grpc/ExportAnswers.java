@@ -40,15 +40,17 @@ final class ExportAnswers {
 
     private final Http2ConnectionHandler http2;
     private final ChannelHandlerContext context;
+    private final LatePingAnswers pings;
     private final Runnable flush = this::flush;
     private boolean awaitsFlush;
     private boolean needsEncoder = true;
     private boolean hasBypassed;
 
     /// @param context that of `http2`
-    ExportAnswers(Http2ConnectionHandler http2, ChannelHandlerContext context) {
+    ExportAnswers(Http2ConnectionHandler http2, ChannelHandlerContext context, LatePingAnswers pings) {
         this.http2 = http2;
         this.context = context;
+        this.pings = pings;
     }
 
     /// Any thread may call this.
@@ -135,6 +137,7 @@ final class ExportAnswers {
 
     private void flush() {
         awaitsFlush = false;
+        pings.writeIfDue();
         http2.flush(context);
     }
 }

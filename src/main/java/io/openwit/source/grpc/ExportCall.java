@@ -1,7 +1,5 @@
 package io.openwit.source.grpc;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.openwit.gateway.Encoding;
@@ -30,7 +28,6 @@ import io.openwit.source.grpc.ArrivingMessage.FramingException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +48,7 @@ final class ExportCall {
 
     private final Door door;
     private final ExportAnswers answers;
+    private final CallTimer timer;
     private final int stream;
     private final ExportHead head;
     private final ArrivingMessage message;
@@ -67,8 +65,13 @@ final class ExportCall {
 
     private @Nullable PendingAnswer pending;
     private @Nullable ChannelFuture answer;
-    private @Nullable Future<?> deadline;
-    private @Nullable Future<?> slowCheck;
+    private long deadlineNanos = CallTimer.NEVER;
+
+    /// When a message that is still arriving is checked next.
+    private long slowNanos = CallTimer.NEVER;
+
+    /// [Gateway#shortages] at the last check of a message that has used up its time; negative before that.
+    private long shortages = -1;
 
     /// Whether the call has its answer, or cannot get one any more.
     private boolean isOver;
@@ -78,9 +81,10 @@ final class ExportCall {
     /// @param patienceNanos a message that has been arriving for this long is refused if other requests need room
     record Door(Gateway gateway, BodyReader bodies, Failures failures, Executor virtualThreads, long patienceNanos) {}
 
-    ExportCall(Door door, ExportAnswers answers, int stream, ExportHead head) {
+    ExportCall(Door door, ExportAnswers answers, CallTimer timer, int stream, ExportHead head) {
         this.door = door;
         this.answers = answers;
+        this.timer = timer;
         this.stream = stream;
         this.head = head;
         message = new ArrivingMessage(door.bodies, head.compression());
@@ -109,7 +113,7 @@ final class ExportCall {
             throw new FramingException(Code.INTERNAL, "grpc-timeout is not a timeout");
         }
         if (timeout != ExportHead.NO_TIMEOUT) {
-            deadline = answers.loop().schedule(this::expire, timeout, NANOSECONDS);
+            deadlineNanos = timer.checkIn(timeout);
         }
         sender = caller;
     }
@@ -121,8 +125,8 @@ final class ExportCall {
         }
         if (isLast) {
             end();
-        } else if (body != null && slowCheck == null) {
-            checkLater(door.patienceNanos, false);
+        } else if (body != null && slowNanos == CallTimer.NEVER) {
+            slowNanos = timer.checkIn(door.patienceNanos);
         }
     }
 
@@ -140,19 +144,22 @@ final class ExportCall {
         }
     }
 
-    /// Refuses a slow message if the gateway lacks room for another request in the given time.
+    /// Cancels the call at its deadline, and refuses a slow message if the gateway has lacked room for another request.
     ///
-    /// @param isLate whether the message has used up its time already
-    private void checkLater(long nanos, boolean isLate) {
-        long shortages = door.gateway.shortages();
-        Runnable check = () -> {
-            if (isLate && door.gateway.shortages() != shortages) {
+    /// @return when the call is due next
+    long check(long nowNanos) {
+        if (nowNanos >= deadlineNanos) {
+            closed();
+            answers.cancel(stream);
+        } else if (nowNanos >= slowNanos) {
+            long before = shortages;
+            shortages = door.gateway.shortages();
+            slowNanos = nowNanos + door.patienceNanos / LATE_CHECKS;
+            if (before >= 0 && shortages != before) {
                 refuse("overload", Reception.TOO_MUCH_AT_ONCE);
-            } else {
-                checkLater(door.patienceNanos / LATE_CHECKS, true);
             }
-        };
-        slowCheck = answers.loop().schedule(check, nanos, NANOSECONDS);
+        }
+        return Math.min(deadlineNanos, slowNanos);
     }
 
     /// The client has ended its side of the call.
@@ -241,11 +248,6 @@ final class ExportCall {
         }
     }
 
-    private void expire() {
-        closed();
-        answers.cancel(stream);
-    }
-
     /// The gateway has already counted a refusal.
     private void answer(Outcome outcome) {
         switch (outcome) {
@@ -291,10 +293,7 @@ final class ExportCall {
     private void over() {
         isOver = true;
         stopReceiving();
-        if (deadline != null) {
-            deadline.cancel(false);
-            deadline = null;
-        }
+        deadlineNanos = CallTimer.NEVER;
     }
 
     /// Further bytes of the call are discarded.
@@ -304,8 +303,6 @@ final class ExportCall {
             body.close();
             body = null;
         }
-        if (slowCheck != null) {
-            slowCheck.cancel(false);
-        }
+        slowNanos = CallTimer.NEVER;
     }
 }

@@ -36,7 +36,9 @@ final class ExportStreams extends Http2FrameListenerDecorator {
     private int lastStream;
 
     /// What all calls of the connection share.
-    private record Client(String address, Optional<String> certificateName, ExportAnswers answers) {}
+    private record Client(
+            String address, Optional<String> certificateName, ExportAnswers answers, LatePingAnswers pings,
+            CallTimer timer) {}
 
     private ExportStreams(Http2ConnectionHandler http2, ExportCall.Door door, CountedConnection counted) {
         super(http2.decoder().frameListener());
@@ -78,7 +80,7 @@ final class ExportStreams extends Http2FrameListenerDecorator {
         if (client == null) {
             client = firstCall(context);
         }
-        ExportCall call = new ExportCall(door, client.answers, id, head);
+        ExportCall call = new ExportCall(door, client.answers, client.timer, id, head);
         calls.put(id, call);
         call.begin(new Peer(OtlpGrpcServer.SOURCE, client.address, client.certificateName, head::header), counted);
         return call;
@@ -87,12 +89,17 @@ final class ExportStreams extends Http2FrameListenerDecorator {
     private Client firstCall(ChannelHandlerContext context) throws Http2Exception {
         http2.decoder().flowController().incrementWindowSize(
                 http2.connection().connectionStream(), CONNECTION_WINDOW_BYTES - OtlpGrpcServer.FLOW_CONTROL_BYTES);
-        context.pipeline().addBefore(context.name(), null, new LatePingAnswers());
+        LatePingAnswers pings = new LatePingAnswers();
+        context.pipeline().addBefore(context.name(), null, pings);
+        CallTimer timer = new CallTimer(context.executor(), calls.values());
+        context.channel().closeFuture().addListener(_ -> timer.stop());
         SslHandler tls = context.pipeline().get(SslHandler.class);
         return new Client(
                 String.valueOf(context.channel().remoteAddress()),
                 ServerTls.clientName(tls == null ? null : tls.engine().getSession()),
-                new ExportAnswers(http2, context));
+                new ExportAnswers(http2, context, pings),
+                pings,
+                timer);
     }
 
     /// New settings may shrink the table of headers, which the encoder has to confirm in the next answer.
@@ -109,6 +116,7 @@ final class ExportStreams extends Http2FrameListenerDecorator {
     @Override
     public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
         if (client != null) {
+            client.pings.holdLastWrite();
             if (client.answers.takeBypassed()) {
                 return;
             }

@@ -70,6 +70,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
     private static final int MAX_CLOSE_SECONDS = 5;
 
     private final GrpcConfig config;
+    private final GrpcLoops loops = new GrpcLoops();
     private final Server server;
     private final BulkService bulk;
     private final HealthService health;
@@ -121,6 +122,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
                 .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(Codecs.decompressors(config.maxMessageBytes()));
+        loops.serve(builder);
         List<ServerServiceDefinition> services = new ArrayList<>(others);
         bulk = new BulkService(
                 gateway, config.maxMessageBytes(), new Failures(BulkService.SOURCE, telemetry.metrics()));
@@ -195,6 +197,8 @@ public final class OtlpGrpcServer implements AutoCloseable {
             server.awaitTermination(MAX_CLOSE_SECONDS, SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        } finally {
+            loops.close();
         }
     }
 }

@@ -210,6 +210,19 @@ class ExportFramesTest {
     }
 
     @Test
+    void eachCallOfAConnectionHasItsOwnDeadline() throws Exception {
+        int late = client.call(headers().add("grpc-timeout", "1H"));
+        int second = client.call(headers().add("grpc-timeout", "80m"));
+        int first = client.call(headers().add("grpc-timeout", "20m"));
+        client.cancel(client.call(headers().add("grpc-timeout", "10m")));
+
+        assertThat(client.end(first)).isEqualTo("reset 8");
+        assertThat(client.end(second)).isEqualTo("reset 8");
+        client.data(late, MESSAGE, true);
+        assertThat(client.end(late)).isEqualTo(OK);
+    }
+
+    @Test
     void aCallKeepsItsBodyUntilItsOutcomeAlsoIfItIsCancelled() throws Exception {
         behind.node = _ -> disk.join();
         int stream = client.call(headers());
