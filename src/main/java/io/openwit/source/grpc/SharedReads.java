@@ -39,19 +39,29 @@ final class SharedReads extends ChannelInboundHandlerAdapter {
         }
     };
 
+    private int keptBytes;
+
     private SharedReads() {}
 
     /// @param first the first handler of the connection
-    static void addBehind(ChannelHandlerContext first, ByteToMessageDecoder http2) {
+    static SharedReads addBehind(ChannelHandlerContext first, ByteToMessageDecoder http2) {
         first.channel().config().setRecvByteBufAllocator(new Reads());
-        first.pipeline().addAfter(first.name(), null, new SharedReads());
+        SharedReads reads = new SharedReads();
+        first.pipeline().addAfter(first.name(), null, reads);
         http2.setCumulator(SharedReads::cumulate);
+        return reads;
+    }
+
+    /// The size of the part that the decoder has kept of the last read.
+    int keptBytes() {
+        return keptBytes;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object read) {
         context.fireChannelRead(read);
-        if (((ByteBuf) read).isReadable()) {
+        keptBytes = ((ByteBuf) read).readableBytes();
+        if (keptBytes > 0) {
             context.fireChannelRead(Unpooled.EMPTY_BUFFER);
         }
     }

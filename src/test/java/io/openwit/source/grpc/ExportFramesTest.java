@@ -16,6 +16,7 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.source.DoorFixture;
+import io.openwit.source.grpc.OtlpGrpcServer.Limits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -52,7 +53,7 @@ class ExportFramesTest {
             behind.telemetry,
             work -> slowWork.execute(work),
             List.of(),
-            PATIENCE_NANOS);
+            new Limits(PATIENCE_NANOS, Limits.USUAL.connections(), Limits.USUAL.crowdedIdleNanos()));
     private FrameClient client;
 
     @BeforeEach
@@ -322,7 +323,7 @@ class ExportFramesTest {
         return client.end(stream);
     }
 
-    private static Http2Headers headers() {
+    static Http2Headers headers() {
         return new DefaultHttp2Headers(false)
                 .method("POST")
                 .scheme("http")

@@ -1,6 +1,7 @@
 package io.openwit.source.grpc;
 
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
 import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
 import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
@@ -35,6 +36,7 @@ final class FrameClient implements AutoCloseable {
     private int lastStream = -1;
     private int dataBytes;
     private int firstHeaderByte;
+    private boolean hasGoAway;
 
     FrameClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
@@ -117,12 +119,23 @@ final class FrameClient implements AutoCloseable {
         return ends.containsKey(stream);
     }
 
+    boolean hasGoAway() {
+        return hasGoAway;
+    }
+
+    void awaitGoAway() throws IOException, Http2Exception {
+        while (!hasGoAway) {
+            read();
+        }
+    }
+
     private byte read() throws IOException, Http2Exception {
         int lengthAndType = in.readInt();
         in.readByte();
         int stream = in.readInt();
         byte[] payload = in.readNBytes(lengthAndType >>> 8);
         byte type = (byte) lengthAndType;
+        hasGoAway |= type == GO_AWAY;
         if (type == DATA) {
             dataBytes += payload.length;
         } else if (type == RST_STREAM) {

@@ -1,4 +1,4 @@
-package io.openwit.source.http;
+package io.openwit.source;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -9,14 +9,14 @@ import io.netty.handler.codec.ByteToMessageDecoder.Cumulator;
 /// Lets the decoders of TLS and HTTP/2 keep an incomplete record or frame in a buffer of its own size. Netty's buffer
 /// grows to four times that size, and a client that stalls would hold it. Each connection has one, which only its event
 /// loop uses.
-final class Leftovers implements Cumulator {
+public final class Leftovers implements Cumulator {
     /// The decoder gets this as its input when the reads of a round are done.
-    static final ByteBuf SHRINK = Unpooled.EMPTY_BUFFER;
+    public static final ByteBuf SHRINK = Unpooled.EMPTY_BUFFER;
 
     private int shrunkBytes;
 
     /// The bytes that the decoders have kept at [#SHRINK] since the last call.
-    int takeCount() {
+    public int takeCount() {
         int bytes = shrunkBytes;
         shrunkBytes = 0;
         return bytes;

@@ -1,39 +1,47 @@
-package io.openwit.source.http;
+package io.openwit.source;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
+import io.openwit.telemetry.Telemetry;
 
-/// Limits the number of open connections. Further clients wait in the kernel's queue and get no answer, so an alarm
-/// stands as long as the limit is reached. In that time [ConnectionLoop] closes idle connections early, to make room.
+/// Limits the open connections of a door. Further clients wait in the kernel's queue and get no answer, so an alarm
+/// stands as long as the limit is reached. In that time the door closes idle connections early, to make room.
 ///
 /// It is a handler of the listening socket, whose event loop counts the connections. Netty accepts up to 16 of them
 /// in one step, so a few more than the limit may be open.
-final class ConnectionLimit extends ChannelInboundHandlerAdapter {
+public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
+    private final String source;
     private final int max;
-    private final Alarms alarms;
+    private final Alarm alarm;
+    private final Telemetry telemetry;
     private int open;
     private volatile boolean isReached;
 
-    ConnectionLimit(int max, Alarms alarms) {
+    /// @param source the label of the door in metrics
+    public ConnectionLimit(String source, int max, Alarm alarm, Telemetry telemetry) {
+        this.source = source;
         this.max = max;
-        this.alarms = alarms;
+        this.alarm = alarm;
+        this.telemetry = telemetry;
+        telemetry.metrics().doorConnections.labelValues(source, "limit").set(max);
+        count(0);
     }
 
     /// Any thread may call this.
-    boolean isReached() {
+    public boolean isReached() {
         return isReached;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
-        if (++open >= max) {
+        count(1);
+        if (open >= max) {
             isReached = true;
             context.channel().config().setAutoRead(false);
-            alarms.raise(Alarm.HTTP_CONNECTIONS_FULL,
-                    "the OTLP/HTTP door has reached its limit of " + max
+            telemetry.alarms().raise(alarm,
+                    "the " + source + " door has reached its limit of " + max
                             + " connections: further clients wait without an answer; let a Collector gather what they"
                             + " send, or start another gateway");
         }
@@ -46,10 +54,16 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     }
 
     private void closed(ChannelHandlerContext context) {
-        if (--open < max && isReached) {
+        count(-1);
+        if (open < max && isReached) {
             isReached = false;
-            alarms.clear(Alarm.HTTP_CONNECTIONS_FULL);
+            telemetry.alarms().clear(alarm);
             context.channel().config().setAutoRead(true);
         }
+    }
+
+    private void count(int more) {
+        open += more;
+        telemetry.metrics().doorConnections.labelValues(source, "open").set(open);
     }
 }
