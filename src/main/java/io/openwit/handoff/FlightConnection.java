@@ -12,6 +12,8 @@ import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettySslContextChannelCredentials;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import io.openwit.flight.BatchLookup;
 import io.openwit.flight.JoinedMessages;
 import io.openwit.flight.SenderEpoch;
@@ -46,6 +48,9 @@ final class FlightConnection implements AutoCloseable {
     /// A stream is not ready for more while gRPC holds 1 MiB of it.
     private static final CallOptions PUT = CallOptions.DEFAULT.withOnReadyThreshold(1 << 20);
 
+    /// HTTP/2 passes no more than the high mark to the socket in one write. Netty's default is 64 KiB.
+    private static final WriteBufferWaterMark SOCKET_WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
+
     private final FlightEndpoint endpoint;
     private final boolean isInside;
     private final Optional<Path> tokenFile;
@@ -79,6 +84,8 @@ final class FlightConnection implements AutoCloseable {
         // gRPC's own threads only put events into a queue, so they need no executor.
         return builder.directExecutor()
                 .disableRetry()
+                .flowControlWindow(MAX_ANSWER_BYTES) // a fixed window: tuning it costs a ping for each answer
+                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SOCKET_WRITES)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .maxInboundMessageSize(MAX_ANSWER_BYTES)
