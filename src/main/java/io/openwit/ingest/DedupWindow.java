@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
+import io.openwit.disk.LargeMemory;
 import java.lang.foreign.MemorySegment;
 
 /// The 128-bit fingerprints that the WAL has received within a time window, measured by the WAL's age.
@@ -37,6 +38,9 @@ public final class DedupWindow implements AutoCloseable {
     @SuppressWarnings("restricted")
     private static final MemorySegment MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
+    /// The most buckets that one [#touch] loads. They take half of a first-level cache.
+    static final int MAX_EXPECTED = 256;
+
     private static final int FIRST_CAPACITY = 1 << 10;
     private static final int FINGERPRINT_BYTES = 16;
     private static final int BUCKET_BYTES = 64;
@@ -62,6 +66,8 @@ public final class DedupWindow implements AutoCloseable {
 
     private final int maxEntries;
     private final int windowUnits;
+    private final long[] expected = new long[MAX_EXPECTED];
+    private int expectedCount;
 
     private LargeMemory memory;
     private int capacity;
@@ -167,12 +173,24 @@ public final class DedupWindow implements AutoCloseable {
         head = young;
     }
 
-    /// Loads the bucket of a fingerprint into the CPU cache. Called for several rows before the first of them is
-    /// judged, so that their cache misses overlap.
+    /// Notes a fingerprint whose bucket the next [#touch] loads. Beyond [#MAX_EXPECTED], fingerprints are ignored.
+    public void expect(long high, long low) {
+        if (expectedCount < MAX_EXPECTED) {
+            expected[expectedCount++] = hash(high, low);
+        }
+    }
+
+    /// Loads the buckets of the expected fingerprints into the CPU cache. The loop does nothing else, so that as many
+    /// cache misses as possible overlap.
     ///
-    /// @return a meaningless number; the caller has to use it, or the compiler removes the load
-    public int touch(long high, long low) {
-        return intAt(bucket(hash(high, low), 0));
+    /// @return a meaningless number; the caller has to use it, or the compiler removes the loads
+    public int touch() {
+        int sum = 0;
+        for (int i = 0; i < expectedCount; i++) {
+            sum += intAt(bucket(expected[i], 0));
+        }
+        expectedCount = 0;
+        return sum;
     }
 
     public boolean contains(long high, long low) {

@@ -154,17 +154,19 @@ final class Judge implements AutoCloseable {
             return;
         }
         for (int part = 0; part < header.parts(); part++) {
-            touched += parts.touch(header.partHigh(part), header.partLow(part));
+            parts.expect(header.partHigh(part), header.partLow(part));
         }
+        touched += parts.touch();
         touchRows(header, 0, header.rows());
     }
 
     private void touchRows(BatchHeader header, int from, int to) {
         for (int row = from; row < to; row++) {
             if (header.matchesAlone(row)) {
-                touched += rows.touch(header.fingerprintHigh(row), header.fingerprintLow(row));
+                rows.expect(header.fingerprintHigh(row), header.fingerprintLow(row));
             }
         }
+        touched += rows.touch();
     }
 
     /// Judges a batch and adds its new fingerprints to the windows. Call [#touch] before.

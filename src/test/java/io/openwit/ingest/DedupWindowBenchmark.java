@@ -59,8 +59,9 @@ public class DedupWindowBenchmark {
         int touched = 0;
         for (int run = 0; run < ROWS; run += RUN) {
             for (int row = run; row < run + RUN; row++) {
-                touched += window.touch(fingerprints[2 * row], fingerprints[2 * row + 1]);
+                window.expect(fingerprints[2 * row], fingerprints[2 * row + 1]);
             }
+            touched += window.touch();
             for (int row = run; row < run + RUN; row++) {
                 window.add(fingerprints[2 * row], fingerprints[2 * row + 1]);
             }

@@ -1,4 +1,4 @@
-package io.openwit.ingest;
+package io.openwit.disk;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -6,14 +6,16 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Zeroed memory off the heap for random access. Linux is asked for pages of 2 MiB, because with small pages the
-/// address translation costs more than the access itself. There, memory that is never touched takes no room. Not
-/// thread-safe.
-final class LargeMemory implements AutoCloseable {
+/// Zeroed memory off the heap. Linux is asked for pages of 2 MiB: with small pages, the address translation of a random
+/// access costs more than the access itself, and a write past the page cache has to pin each page. There, memory that
+/// is never touched takes no room. Not thread-safe.
+public final class LargeMemory implements AutoCloseable {
     private static final long PAGE_BYTES = 2L << 20;
     private static final int READ_AND_WRITE = 1 | 2;
     private static final int PRIVATE_AND_ANONYMOUS = 0x02 | 0x20;
@@ -51,12 +53,12 @@ final class LargeMemory implements AutoCloseable {
 
     /// @throws OutOfMemoryError the system has no memory left
     @SuppressWarnings("MustBeClosedChecker") // close() closes it
-    LargeMemory(long bytes) {
+    public LargeMemory(long bytes) {
         if (PAGES.isEmpty() || bytes < PAGE_BYTES) {
             arena = Arena.ofShared();
             mapped = 0;
             mappedBytes = 0;
-            address = arena.allocate(bytes, 64).address();
+            address = arena.allocate(bytes, DiskFile.BLOCK_BYTES).address();
             return;
         }
         arena = null;
@@ -78,7 +80,18 @@ final class LargeMemory implements AutoCloseable {
         return e instanceof Error error ? error : new AssertionError("a call without a callback does not throw", e);
     }
 
-    long address() {
+    /// Memory that is freed when neither the buffer nor a view of it is reachable. The garbage collector does not know
+    /// its size, so this suits only buffers that are allocated once and then reused.
+    @SuppressWarnings("restricted")
+    public static ByteBuffer buffer(int bytes) {
+        LargeMemory memory = new LargeMemory(bytes);
+        return MemorySegment.ofAddress(memory.address)
+                .reinterpret(bytes, Arena.ofAuto(), _ -> memory.close())
+                .asByteBuffer();
+    }
+
+    /// A multiple of [DiskFile#BLOCK_BYTES].
+    public long address() {
         return address;
     }
 
