@@ -9,6 +9,7 @@ import io.openwit.archive.CatalogueEntry.Ended;
 import io.openwit.archive.CatalogueEntry.LeftOut;
 import io.openwit.archive.CatalogueEntry.Merged;
 import io.openwit.columnar.Schemas;
+import io.openwit.disk.Crc32cMath;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.Volume;
@@ -193,7 +194,10 @@ final class ArchiveDay implements Closeable {
                 frame.arrivalNanos(),
                 header.minTime(),
                 header.maxTime());
-        byte[] noteBytes = note.message(header.signal(), origin, rows);
+        // Rows without duplicates are the bytes of the frame, so their checksum is known.
+        byte[] noteBytes = frame.hasDuplicates() || rows.remaining() < Crc32cMath.WORTHWHILE_BYTES
+                ? note.message(header.signal(), origin, rows)
+                : note.message(header.signal(), origin, frame.rowsCrc32c());
         write(stream, ByteBuffer.wrap(noteBytes), origin, rows.duplicate());
         long length = stream.length - offset;
         add(new Archived(

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.columnar.read.NoteMessage;
+import io.openwit.disk.Crc32cMath;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
@@ -50,6 +51,12 @@ record BatchNote(
     byte[] message(Signal signal, ByteBuffer... messages) {
         String text = text();
         return message(signal, text, checksum(text, messages));
+    }
+
+    /// The encoded note of a batch whose messages are `origin` and then rows with a known checksum.
+    byte[] message(Signal signal, ByteBuffer origin, int rowsCrc32c) {
+        String text = text();
+        return message(signal, text, Crc32cMath.join(checksum(text, origin), rowsCrc32c, bytes - origin.remaining()));
     }
 
     private static byte[] message(Signal signal, String text, int checksum) {

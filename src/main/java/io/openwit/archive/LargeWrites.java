@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.disk.BlockAppender;
 import io.openwit.disk.DiskFile;
+import io.openwit.disk.LargeMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -21,8 +22,14 @@ final class LargeWrites {
     /// The most streams with an appender. The others write each batch at once.
     static final int MAX_STREAMS = 4;
 
+    /// One large page. The disk takes it in a single request, for half of the CPU time of two pieces of small pages.
+    static final int PIECE_BYTES = 2 << 20;
+
     private final Map<ArchiveStream, BlockAppender> appenders = new HashMap<>();
     private final Deque<BlockAppender> spares = new ArrayDeque<>();
+
+    /// The pieces of all appenders.
+    private final ByteBuffer memory = LargeMemory.buffer(MAX_STREAMS * PIECE_BYTES);
 
     /// Appends the buffers at the stream's length, and adds their bytes to it. The stream's file stays open until
     /// [#finish].
@@ -36,7 +43,7 @@ final class LargeWrites {
         DiskFile file = requireNonNull(stream.handle);
         BlockAppender appender = appenders.get(stream);
         if (appender == null && bytes >= LARGE_BYTES && appenders.size() < MAX_STREAMS) {
-            appender = spares.isEmpty() ? new BlockAppender(file, stream.length) : spares.pop();
+            appender = spares.isEmpty() ? newAppender(file) : spares.pop();
             appender.begin(file, stream.length);
             appenders.put(stream, appender);
         }
@@ -46,6 +53,11 @@ final class LargeWrites {
             appender.append(buffers, buffers.length);
         }
         stream.length += bytes;
+    }
+
+    /// Called while there is no spare, so all earlier appenders are in [#appenders].
+    private BlockAppender newAppender(DiskFile file) {
+        return new BlockAppender(file, 0, memory.slice(appenders.size() * PIECE_BYTES, PIECE_BYTES));
     }
 
     /// Writes all bytes that wait, so that the files have the lengths of their streams.

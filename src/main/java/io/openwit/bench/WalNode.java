@@ -120,7 +120,8 @@ public final class WalNode implements AutoCloseable {
                 DEDUP_ROWS,
                 Duration.ofSeconds(ConfigKeys.DEDUP_REQUEST_WINDOW_SECONDS.defaultValue()),
                 DEDUP_REQUESTS,
-                QUEUE_BYTES);
+                QUEUE_BYTES,
+                IngestConfig.MAX_TAIL_BYTES);
         SplittableRandom random = new SplittableRandom(clocks.wallNanos());
         IngestNode node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
         return new WalNode(directory, behind, disk, node, clocks, random, telemetry);

@@ -5,16 +5,15 @@ import static io.openwit.disk.DiskFile.BLOCK_BYTES;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// Appends to a file that will not be read soon. It gathers [#PIECE_BYTES] and writes them past the page cache, which
+/// Appends to a file that will not be read soon. It gathers a piece and writes it past the page cache, which
 /// takes a quarter of the CPU time of a write through the cache.
 ///
 /// Used by one thread at a time, for one file after the other. After an [IOException], only [#begin] may be called.
 public final class BlockAppender {
-    public static final int PIECE_BYTES = 1 << 20;
+    private static final int USUAL_PIECE_BYTES = 1 << 20;
 
     /// Mirrors the file from [#offset] on.
-    private final ByteBuffer memory =
-            ByteBuffer.allocateDirect(PIECE_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES).slice(0, PIECE_BYTES);
+    private final ByteBuffer memory;
 
     private DiskFile file;
 
@@ -26,6 +25,13 @@ public final class BlockAppender {
 
     /// @param at offset of the first byte that is appended
     public BlockAppender(DiskFile file, long at) {
+        this(file, at, ByteBuffer.allocateDirect(USUAL_PIECE_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
+    }
+
+    /// @param at offset of the first byte that is appended
+    /// @param memory for one piece, aligned as for [DiskFile#writeBlocks]; owned by this appender
+    public BlockAppender(DiskFile file, long at, ByteBuffer memory) {
+        this.memory = memory;
         this.file = file;
         begin(file, at);
     }
@@ -62,8 +68,8 @@ public final class BlockAppender {
 
     private void writePiece() throws IOException {
         writeCached(Math.ceilDiv(from, BLOCK_BYTES) * BLOCK_BYTES); // the rest of a block that the file has begun
-        file.writeBlocks(memory.slice(from, PIECE_BYTES - from), offset + from);
-        begin(file, offset + PIECE_BYTES);
+        file.writeBlocks(memory.slice(from, memory.capacity() - from), offset + from);
+        begin(file, offset + memory.capacity());
     }
 
     private void writeCached(int to) throws IOException {

@@ -1,4 +1,4 @@
-/// Files that survive a crash.
+/// Files that survive a crash, and the memory and checksums that their writers share.
 @NullMarked
 package io.openwit.disk;
 

@@ -119,9 +119,10 @@ final class BatchReader implements AutoCloseable {
         return messages;
     }
 
-    /// Says that the last messages are not needed any more, so that their rows may be overwritten.
+    /// Says that no messages are needed any more, so that their rows may be overwritten.
     void release() {
         isLent = false;
+        follower.returnRows();
     }
 
     /// Keeps the last rows unchanged if their messages are still needed.

@@ -2,6 +2,7 @@ package io.openwit.ingest;
 
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
+import io.openwit.wal.Tail;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Map;
 /// @param partWindow how long a whole request is recognised as a duplicate
 /// @param maxParts capacity of the window for requests, in fingerprints
 /// @param maxQueueBytes bytes of all batches without an answer; further batches are throttled
+/// @param tailBytes memory for the latest groups of the WAL
 public record IngestConfig(
         Path dataDir,
         NodeId node,
@@ -33,7 +35,14 @@ public record IngestConfig(
         int maxRows,
         Duration partWindow,
         int maxParts,
-        long maxQueueBytes) {
+        long maxQueueBytes,
+        long tailBytes) {
+    /// The most memory that the tail of the WAL can use well.
+    public static final long MAX_TAIL_BYTES = Tail.MAX_BYTES;
+
+    /// The tail uses its memory in pieces of this size.
+    public static final long TAIL_STEP_BYTES = Tail.CHUNK_BYTES;
+
     public IngestConfig {
         dedupOfTenant = Map.copyOf(dedupOfTenant);
         if (maxQueueBytes < 1) {

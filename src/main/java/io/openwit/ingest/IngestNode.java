@@ -99,7 +99,8 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
                 config.maxBytes(),
                 config.reserveBytes(),
                 config.syncOnWrite(),
-                config.longestWindow());
+                config.longestWindow(),
+                config.tailBytes());
         return Wal.open(logConfig, disk, clocks, random, telemetry, epochFloor);
     }
 

@@ -146,7 +146,8 @@ final class IngestComponent {
                 wiring.memory().dedupRows(),
                 Duration.ofSeconds(wiring.get(ConfigKeys.DEDUP_REQUEST_WINDOW_SECONDS)),
                 wiring.memory().dedupRequests(),
-                MAX_QUEUE_BYTES);
+                MAX_QUEUE_BYTES,
+                wiring.memory().tailBytes());
     }
 
     private IngestComponent(

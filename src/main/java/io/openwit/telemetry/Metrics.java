@@ -124,6 +124,10 @@ public final class Metrics {
     public final Counter walHeadsBytesWritten = counter(
             "openwit_wal_heads_bytes_written_total", "bytes",
             "Bytes of heads files, which keep the fingerprints and headers of the short-term WAL without its rows");
+    public final Counter walRowsReadBytes = counter(
+            "openwit_wal_rows_read_bytes_total", "bytes",
+            "Bytes of rows that followers have read from the short-term WAL",
+            new Label("from", "`tail` for the latest batches, which are in memory, or `file`"));
     public final Counter archiveBytesWritten = counter(
             "openwit_archive_bytes_written_total", "bytes",
             "Bytes written to the archive");
@@ -264,7 +268,9 @@ public final class Metrics {
     public final Gauge memoryLimitBytes = gauge(
             "openwit_memory_limit_bytes", "bytes",
             "Memory that the plan of the process gives to each of its parts",
-            new Label("part", "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup` or `aot`"));
+            new Label(
+                    "part",
+                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup`, `aot` or `tail`"));
 
     public final Counter auditEvents = counter(
             "openwit_audit_events_total", "events",

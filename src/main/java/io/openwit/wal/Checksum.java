@@ -19,6 +19,12 @@ final class Checksum {
         return this;
     }
 
+    /// Starts the checksum of a part, which [io.openwit.disk.Crc32cMath] joins with others.
+    Checksum beginUnseeded() {
+        crc.reset();
+        return this;
+    }
+
     /// Adds the bytes from position to limit, and changes neither.
     Checksum add(ByteBuffer bytes) {
         crc.update(bytes.duplicate());

@@ -69,9 +69,14 @@ public final class Follower {
         return cursor.next(wanted);
     }
 
-    /// Leaves the rows that [Frame#lentRows] returned to the caller for good.
+    /// Leaves the rows that [Frame#lentRows] returned to the caller until [#returnRows].
     public void leaveRows() {
         cursor.leaveRows();
+    }
+
+    /// Takes back all rows that [#leaveRows] has left to the caller, so that their memory may be reused.
+    public void returnRows() {
+        cursor.returnRows();
     }
 
     /// Moves the cursor back or forth. The next batch is the first one at or behind the position that the WAL still

@@ -119,6 +119,11 @@ public final class Frame {
         return head.keep();
     }
 
+    /// The CRC32C of [#rows], derived from the checksum that the frame stores.
+    public int rowsCrc32c() {
+        return head.unseededRowsCrc(segment.header().nonce());
+    }
+
     /// The sealed rows, duplicates included, in a buffer that the caller owns; empty in a header-only frame.
     ///
     /// Cheap directly after [Follower#next]. Later calls read the rows from the disk again.
@@ -129,8 +134,8 @@ public final class Frame {
         return GroupReader.copyOf(lentRows());
     }
 
-    /// Like [#rows], but in the follower's read buffer: valid until the follower is used again, or for good after
-    /// [Follower#leaveRows].
+    /// Like [#rows], but in the follower's read buffer or in the [Tail]: valid until the follower is used again, or
+    /// longer after [Follower#leaveRows]. Other followers may share the bytes, so the caller must not change them.
     public ByteBuffer lentRows() throws IOException {
         return cursor.rows(segment, head);
     }

@@ -22,6 +22,7 @@ final class FrameCursor implements Closeable {
     private final boolean withRows;
     private final long bornAt;
     private final Copies copies;
+    private final Tail.Loan loan;
 
     /// All frames before this position have been delivered or skipped.
     private volatile long position;
@@ -49,6 +50,7 @@ final class FrameCursor implements Closeable {
         this.withRows = withRows;
         this.bornAt = bornAt;
         copies = new Copies(segments, bornAt);
+        loan = segments.tail().new Loan();
         given = start;
         position = start;
     }
@@ -231,6 +233,7 @@ final class FrameCursor implements Closeable {
             segment = candidate;
             walk = new FrameWalk(in);
             if (!in.header().heads()) {
+                in.prefer(loan);
                 find(walk, candidate);
             }
             return null;
@@ -334,9 +337,12 @@ final class FrameCursor implements Closeable {
             return null;
         }
         Frame frame = new Frame(this, at, head, of, framesLeft);
-        if (withRows && wanted.test(frame) && in.reader().rowsOf(head, limit) == null) {
-            passOverRows(in, at, head, offset);
-            return null;
+        if (withRows && wanted.test(frame)) {
+            if (in.reader().rowsOf(head, limit) == null) {
+                passOverRows(in, at, head, offset);
+                return null;
+            }
+            loan.count(at.number(), offset + head.headBytes(), head.rowBytes());
         }
         return frame;
     }
@@ -373,7 +379,7 @@ final class FrameCursor implements Closeable {
 
     // --- rows
 
-    /// The rows of a frame that this cursor has delivered. They are valid until the cursor is used again, or for good
+    /// The rows of a frame that this cursor has delivered. They are valid until the cursor is used again, or longer
     /// after [#leaveRows].
     ByteBuffer rows(Segment of, FrameHead head) throws IOException {
         if (!withRows) {
@@ -400,8 +406,10 @@ final class FrameCursor implements Closeable {
         return rows;
     }
 
-    /// Leaves the memory of the lent rows to the caller. The cursor reads the next rows into other memory.
+    /// Leaves the memory of the lent rows to the caller until [#returnRows]. The cursor reads the next rows into other
+    /// memory.
     void leaveRows() {
+        loan.keep();
         FrameWalk in = walk;
         if (in != null) {
             in.reader().leaveBuffer();
@@ -410,8 +418,13 @@ final class FrameCursor implements Closeable {
         }
     }
 
+    void returnRows() {
+        loan.returnKept();
+    }
+
     @Override
     public void close() throws IOException {
+        loan.returnAll();
         leave();
     }
 }

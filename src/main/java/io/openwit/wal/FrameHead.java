@@ -2,6 +2,7 @@ package io.openwit.wal;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.disk.Crc32cMath;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
@@ -106,6 +107,13 @@ record FrameHead(
 
     BatchId id(NodeId node) {
         return new BatchId(node, incarnation, epoch, sequence);
+    }
+
+    /// The CRC32C of the rows alone.
+    ///
+    /// @param nonce of the segment
+    int unseededRowsCrc(long nonce) {
+        return rowBytes == 0 ? 0 : Crc32cMath.second(new Checksum().begin(nonce).value(), rowsCrc, rowBytes);
     }
 
     /// Bytes before the rows.

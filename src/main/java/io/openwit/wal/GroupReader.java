@@ -48,7 +48,10 @@ final class GroupReader implements Closeable {
     /// Whether the caller keeps the memory of [#window]: then it may be read, but not overwritten.
     private boolean isLeft;
 
-    /// Offset of the rows whose checksum was verified last and which are still in the window; -1 if there are none.
+    /// Null if all bytes are read from the file.
+    private Tail.@Nullable Loan tail;
+
+    /// Offset of the rows whose checksum was verified last and which were not read again since; -1 for none.
     private long wholeRowsAt = -1;
 
     private GroupReader(
@@ -80,6 +83,11 @@ final class GroupReader implements Closeable {
             file.close();
             throw e;
         }
+    }
+
+    /// Lets this reader of a segment take bytes from the tail, if they are there.
+    void prefer(Tail.Loan loan) {
+        tail = loan;
     }
 
     /// The buffer, for the next reader to use when this one is closed.
@@ -128,8 +136,12 @@ final class GroupReader implements Closeable {
             if (at + GroupHeader.BYTES > limit) {
                 continue;
             }
-            file.read(probe.clear(), at);
-            GroupHeader group = GroupHeader.decode(probe.flip(), header, limit - at, checksum);
+            ByteBuffer in = inTail(at, GroupHeader.BYTES);
+            if (in == null) {
+                file.read(probe.clear(), at);
+                in = probe.flip();
+            }
+            GroupHeader group = GroupHeader.decode(in, header, limit - at, checksum);
             if (group != null && group.first() == header.first() + at) {
                 long end = GroupHeader.aligned(at + GroupHeader.BYTES + group.length());
                 return offset < end ? at : end;
@@ -219,6 +231,10 @@ final class GroupReader implements Closeable {
             if (length > readable) {
                 return null;
             }
+            ByteBuffer recent = inTail(offset, length);
+            if (recent != null) {
+                return recent;
+            }
             fill(offset, length, readable);
             skip = 0;
             if (window.limit() < length) {
@@ -226,6 +242,10 @@ final class GroupReader implements Closeable {
             }
         }
         return window.slice((int) skip, length).order(LITTLE_ENDIAN);
+    }
+
+    private @Nullable ByteBuffer inTail(long offset, int length) {
+        return tail == null ? null : tail.bytes(header.number(), offset, length);
     }
 
     /// Fills the window from `offset` on, and reads only the bytes that it does not have yet.

@@ -2,6 +2,7 @@ package io.openwit.wal;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.disk.Crc32cMath;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.BatchHeader;
 import java.io.IOException;
@@ -9,13 +10,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Lays out one group and writes it with one gathering write. One thread at a time uses it, for one group after the
 /// other.
 ///
 /// Heads and small rows are copied one behind the other into the writer's memory, so that a group of many small batches
 /// is one run of bytes for the checksum and for the disk. Large rows are written from the callers' buffers without a
-/// copy.
+/// copy, unless the caller provides the memory for the whole group. The checksum of large rows is computed once, and
+/// the checksum of the group is derived from it.
 final class GroupWriter {
     /// Rows of this size or larger are not copied.
     private static final int LARGE_BYTES = 64 << 10;
@@ -34,7 +37,6 @@ final class GroupWriter {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final Checksum checksum = new Checksum();
-    private final Checksum payload = new Checksum();
 
     private final List<ByteBuffer> chunks = new ArrayList<>();
 
@@ -43,6 +45,9 @@ final class GroupWriter {
 
     /// The memory that is being filled: a chunk, or memory for one larger frame.
     private ByteBuffer open = NOTHING;
+
+    /// Whether [#open] is the caller's memory for the whole group.
+    private boolean copiesAll;
 
     /// Index in [#open] where the unfinished piece begins.
     private int pieceFrom;
@@ -57,21 +62,27 @@ final class GroupWriter {
     private long first;
     private long frameBytes;
 
+    /// Over the finished pieces, without the group's header.
+    private int payloadCrc;
+
     /// The length of a frame in a segment.
     static long frameBytes(BatchHeader header, int maskWords, int rowBytes) {
         return FrameHead.FIXED_BYTES + maskWords * (long) Long.BYTES + header.encodedBytes() + (rowBytes + 7L & ~7L);
     }
 
     /// @param newFirst position of the group's header
-    void begin(long newNonce, long newFirst) {
+    /// @param memory takes a copy of the group's header and of all its frames; little-endian. With null, the writer
+    ///     uses its own memory
+    void begin(long newNonce, long newFirst, @Nullable ByteBuffer memory) {
         nonce = newNonce;
         first = newFirst;
         forgetPieces();
         frames = 0;
         frameBytes = 0;
-        payload.begin(nonce);
+        payloadCrc = checksum.begin(nonce).value();
         chunksUsed = 0;
-        open = NOTHING;
+        copiesAll = memory != null;
+        open = memory == null ? NOTHING : memory;
         pieceFrom = 0;
         makeRoom(GroupHeader.BYTES);
         groupHeader = open;
@@ -126,18 +137,33 @@ final class GroupWriter {
         makeRoom(head.headBytes() + (large ? 0 : rowBytes + padding));
         head.encode(open, nonce, checksum);
         if (large) {
-            endPiece();
-            payload.add(rows);
-            addPiece(rows.duplicate());
+            addLarge(head, rows);
             makeRoom(padding);
         } else {
-            open.put(open.position(), rows, rows.position(), rowBytes).position(open.position() + rowBytes);
+            copy(rows);
         }
         for (int i = 0; i < padding; i++) {
             open.put((byte) 0);
         }
         frameBytes += head.length();
         frames++;
+    }
+
+    private void addLarge(FrameHead head, ByteBuffer rows) {
+        endPiece();
+        payloadCrc = Crc32cMath.join(payloadCrc, head.unseededRowsCrc(nonce), rows.remaining());
+        if (copiesAll) {
+            copy(rows);
+            addPiece(open.slice(pieceFrom, rows.remaining()));
+            pieceFrom = open.position();
+        } else {
+            addPiece(rows.duplicate());
+        }
+    }
+
+    private void copy(ByteBuffer rows) {
+        int at = open.position();
+        open.put(at, rows, rows.position(), rows.remaining()).position(at + rows.remaining());
     }
 
     private void makeRoom(int bytes) {
@@ -162,7 +188,8 @@ final class GroupWriter {
         if (to == pieceFrom && pieceCount > 0) {
             return;
         }
-        payload.add(open, pieceFrom, to - pieceFrom);
+        int pieceCrc = checksum.beginUnseeded().add(open, pieceFrom, to - pieceFrom).value();
+        payloadCrc = Crc32cMath.join(payloadCrc, pieceCrc, to - pieceFrom);
         int from = pieceCount == 0 ? 0 : pieceFrom;
         if (to > from) {
             addPiece(open.slice(from, to - from));
@@ -212,7 +239,7 @@ final class GroupWriter {
                 stamp.logAgeNanos(),
                 frames,
                 previousCrc,
-                payload.value(),
+                payloadCrc,
                 0);
         int crc = group.encode(groupHeader, nonce, checksum);
         int odd = (int) (bytes() % multiple);

@@ -43,7 +43,7 @@ final class HeadsWriter {
         openParts = 0;
         openRowsMatchingAlone = 0;
         matching.begin(logAgeNanos);
-        writer.begin(nonce, first);
+        writer.begin(nonce, first, null);
     }
 
     /// @param head as in the segment

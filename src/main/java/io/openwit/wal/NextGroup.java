@@ -44,8 +44,12 @@ final class NextGroup {
     ///
     /// @param first position of the group
     void begin(long first, WalClock.Stamp newStamp) {
+        begin(first, newStamp, null);
+    }
+
+    private void begin(long first, WalClock.Stamp newStamp, @Nullable ByteBuffer memory) {
         stamp = newStamp;
-        writer.begin(nonce, first);
+        writer.begin(nonce, first, memory);
         heads().begin(first, newStamp.logAgeNanos());
     }
 
@@ -67,8 +71,9 @@ final class NextGroup {
     /// Begins a group of these batches.
     ///
     /// @param first position of the group
-    void layOut(long first, WalClock.Stamp newStamp, List<Wal.Entry> entries) {
-        begin(first, newStamp);
+    /// @param memory for the whole group, if it enters the [Tail]
+    void layOut(long first, WalClock.Stamp newStamp, List<Wal.Entry> entries, @Nullable ByteBuffer memory) {
+        begin(first, newStamp, memory);
         entries.forEach(this::add);
     }
 

@@ -129,8 +129,7 @@ final class SegmentWriter {
             if (file == null || current().removed() || GroupHeader.aligned(bytes) > room.inOpenSegment()) {
                 roll(stamp, bytes);
             }
-            next.layOut(nextFirst, stamp, entries);
-            writeGroup(GroupHeader.Kind.DATA);
+            writeBatches(stamp, entries, GroupHeader.aligned(bytes));
             hasEndMark = false;
         } catch (WalFullException e) {
             throw e;
@@ -245,6 +244,16 @@ final class SegmentWriter {
     }
 
     // --- groups
+
+    /// @param bytes of the group with its padding
+    private void writeBatches(WalClock.Stamp stamp, List<Wal.Entry> entries, long bytes) throws IOException {
+        ByteBuffer inTail = segments.tail().reserve(current().number(), nextFirst - current().first(), bytes);
+        next.layOut(nextFirst, stamp, entries, inTail);
+        writeGroup(GroupHeader.Kind.DATA);
+        if (inTail != null) {
+            segments.tail().written(bytes);
+        }
+    }
 
     private void writeGroup(GroupHeader.Kind kind) throws IOException {
         long bytes = GroupHeader.aligned(next.bytes());

@@ -11,16 +11,18 @@ final class Segments {
     private final WalConfig config;
     private final Disk disk;
     private final Quarantine quarantine;
+    private final Tail tail;
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
     private volatile long durable;
 
     /// Heads files before this position were deleted on purpose.
     private volatile long headsDroppedTo;
 
-    Segments(WalConfig config, Disk disk, Quarantine quarantine) {
+    Segments(WalConfig config, Disk disk, Quarantine quarantine, Tail tail) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
+        this.tail = tail;
     }
 
     WalConfig config() {
@@ -33,6 +35,10 @@ final class Segments {
 
     Quarantine quarantine() {
         return quarantine;
+    }
+
+    Tail tail() {
+        return tail;
     }
 
     /// All segments, the oldest first. A segment stays here until its heads file is deleted too.

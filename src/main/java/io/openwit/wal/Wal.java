@@ -102,7 +102,8 @@ public final class Wal implements AutoCloseable {
             LongSupplier epochFloor,
             Closeable lock)
             throws IOException {
-        Segments segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry));
+        Tail tail = new Tail(config.tailBytes(), telemetry.metrics());
+        Segments segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry), tail);
         Spares spares = new Spares(disk, config, telemetry);
         Recovery.Found found = new Recovery(disk, config, segments.quarantine(), telemetry).run();
         for (Segment segment : found.segments().values()) {

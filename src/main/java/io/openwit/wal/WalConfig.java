@@ -14,6 +14,7 @@ import java.time.Duration;
 /// @param syncOnWrite `false` skips only the force before a batch is acknowledged
 /// @param headsAge how long heads files are kept at least, by the age of the WAL: the length of the longest dedup
 ///     window
+/// @param tailBytes limit for the memory of the [Tail]; with 0, followers read everything from the files
 public record WalConfig(
         Path directory,
         NodeId node,
@@ -21,7 +22,8 @@ public record WalConfig(
         long maxBytes,
         long reserveBytes,
         boolean syncOnWrite,
-        Duration headsAge) {
+        Duration headsAge,
+        long tailBytes) {
     static final long MIN_SEGMENT_BYTES = 64 << 10;
     static final long MAX_SEGMENT_BYTES = Integer.MAX_VALUE;
 
@@ -36,5 +38,17 @@ public record WalConfig(
         if (reserveBytes < 0) {
             throw new IllegalArgumentException("reserve_bytes is negative: " + reserveBytes);
         }
+    }
+
+    /// With the largest tail.
+    public WalConfig(
+            Path directory,
+            NodeId node,
+            long segmentBytes,
+            long maxBytes,
+            long reserveBytes,
+            boolean syncOnWrite,
+            Duration headsAge) {
+        this(directory, node, segmentBytes, maxBytes, reserveBytes, syncOnWrite, headsAge, Tail.MAX_BYTES);
     }
 }

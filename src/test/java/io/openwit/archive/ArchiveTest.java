@@ -247,6 +247,27 @@ class ArchiveTest {
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
+    /// The checksum in the note of a large batch is derived from the one in its frame, unless rows were removed.
+    @Test
+    void largeBatchesWithAndWithoutDuplicatesMatchTheirChecksums() throws Exception {
+        SplittableRandom random = new SplittableRandom(7);
+        List<String> texts = Stream.generate(() -> new String(random.ints(100_000, ' ', '~').toArray(), 0, 100_000))
+                .limit(3)
+                .toList();
+        wal.append(TestBatches.logs(ACME, texts.get(0)));
+        wal.append(TestBatches.named(1, ACME, texts.get(1)));
+        wal.append(TestBatches.logs(ACME, texts.get(0), texts.get(2)));
+        drain();
+
+        List<ArchiveDamage> damages = new ArrayList<>();
+        List<ArchivedFile> files = new ArrayList<>();
+        new ArchiveVerifier(new ArchiveReader(new FileDisk(), dir), ArchiveSelection.ALL, damages::add)
+                .verify(files::add);
+
+        assertThat(damages).isEmpty();
+        assertThat(files).singleElement().satisfies(file -> assertThat(file.batches()).hasSize(3));
+    }
+
     @Test
     void aForceThatFailsCostsNothing() throws Exception {
         archive.close();

@@ -2,7 +2,7 @@ package io.openwit.archive;
 
 import static io.openwit.archive.LargeWrites.LARGE_BYTES;
 import static io.openwit.archive.LargeWrites.MAX_STREAMS;
-import static io.openwit.disk.BlockAppender.PIECE_BYTES;
+import static io.openwit.archive.LargeWrites.PIECE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.disk.DiskFile;

@@ -249,7 +249,8 @@ class MovedResourcesTest {
         Node(String name) {
             IngestConfig config = new IngestConfig(
                     dir.resolve(name), new NodeId(name), 256 << 10, 2 << 20, 0, true, true, Map.of(),
-                    Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20);
+                    Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20,
+                    IngestConfig.MAX_TAIL_BYTES);
             try {
                 stepped = SteppedNode.open(config, new FaultDisk(), clocks, new Random(1), telemetry, () -> {});
             } catch (IOException e) {

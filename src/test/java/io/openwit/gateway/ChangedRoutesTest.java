@@ -347,7 +347,8 @@ class ChangedRoutesTest {
                     100_000,
                     Duration.ofHours(1),
                     100_000,
-                    16 << 20);
+                    16 << 20,
+                    IngestConfig.MAX_TAIL_BYTES);
             nodes.add(SteppedNode.open(
                     config, new FaultDisk(), new ManualClocks(), new Random(i), at.telemetry, () -> {}));
         }

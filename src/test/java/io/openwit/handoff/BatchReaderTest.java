@@ -9,7 +9,10 @@ import io.openwit.flight.SplitMessages;
 import io.openwit.handoff.HandoffConfig.Compression;
 import io.openwit.model.TenantId;
 import io.openwit.wal.Frame;
+import io.openwit.wal.Tail;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,21 +25,17 @@ class BatchReaderTest {
     @TempDir
     Path directory;
 
+    private final SplittableRandom random = new SplittableRandom(7);
+
     /// The handoff reads ahead while a prepared batch waits for its stream.
     @Test
     void messagesStayWholeUntilTheyAreReleased() throws Exception {
         try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L))) {
-            // The texts are long, so that each batch is read from the WAL by itself, and do not compress.
-            SplittableRandom random = new SplittableRandom(7);
             for (int i = 0; i < 4; i++) {
-                String text = random.ints(700_000, ' ', '~').collect(
-                        StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
-                        .toString();
-                wal.append(TestBatches.logs(TenantId.DEFAULT, text));
+                appendLarge(wal);
             }
-            try (BatchReader reader = new BatchReader(
-                    wal.follower("handoff", true), FollowedWal.NODE, wal.epoch(),
-                    new SentRows(Compression.LZ4, Optional.empty()))) {
+            wal.restart(); // empties the tail, so that the rows come from the files
+            try (BatchReader reader = readerOf(wal)) {
                 List<OutgoingBatch> read = new ArrayList<>();
                 List<byte[]> expected = new ArrayList<>();
                 for (int i = 0; i < 4; i++) {
@@ -54,6 +53,44 @@ class BatchReaderTest {
                 assertThat(written(read.get(1))).isNotEqualTo(expected.get(1));
             }
         }
+    }
+
+    /// Each batch has a segment, and therefore a chunk of the tail, of its own.
+    @Test
+    void messagesKeepTheirChunkOfTheTailUntilTheyAreReleased() throws Exception {
+        long chunks = Tail.MAX_BYTES / Tail.CHUNK_BYTES;
+        try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L));
+                BatchReader reader = readerOf(wal)) {
+            appendLarge(wal);
+            Frame first = requireNonNull(reader.next(_ -> true));
+            ByteBuffer rows = first.lentRows();
+            ByteBuffer expected = first.rows();
+            reader.messages(first);
+
+            for (int i = 0; i < chunks; i++) {
+                appendLarge(wal);
+                reader.next(_ -> true);
+            }
+            assertThat(rows).isEqualTo(expected);
+
+            reader.release();
+            appendLarge(wal);
+            assertThat(rows).isNotEqualTo(expected);
+        }
+    }
+
+    /// The text is long, so that each batch is read from the WAL by itself, and does not compress.
+    private void appendLarge(FollowedWal wal) throws IOException {
+        String text = random.ints(700_000, ' ', '~')
+                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                .toString();
+        wal.append(TestBatches.logs(TenantId.DEFAULT, text));
+    }
+
+    private static BatchReader readerOf(FollowedWal wal) throws IOException {
+        return new BatchReader(
+                wal.follower("handoff", true), FollowedWal.NODE, wal.epoch(),
+                new SentRows(Compression.LZ4, Optional.empty()));
     }
 
     private static byte[] written(OutgoingBatch batch) {

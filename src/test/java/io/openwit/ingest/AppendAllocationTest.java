@@ -56,7 +56,8 @@ class AppendAllocationTest {
                 1 << 17,
                 Duration.ofSeconds(3600),
                 1 << 17,
-                1 << 30);
+                1 << 30,
+                IngestConfig.MAX_TAIL_BYTES);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         SplittableRandom random = new SplittableRandom(7);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

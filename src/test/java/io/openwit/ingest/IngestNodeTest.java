@@ -78,7 +78,8 @@ class IngestNodeTest {
                 maxRows,
                 Duration.ofSeconds(3600),
                 1000,
-                maxQueueBytes);
+                maxQueueBytes,
+                IngestConfig.MAX_TAIL_BYTES);
         node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, poisonings::incrementAndGet);
         return node;
     }

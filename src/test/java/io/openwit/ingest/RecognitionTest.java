@@ -191,7 +191,8 @@ class RecognitionTest {
     private void open() throws IOException {
         IngestConfig config = new IngestConfig(
                 dir, new NodeId("n1"), 256 << 10, 2 << 20, 0, syncOnWrite, dedup, Map.of(),
-                Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20);
+                Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20,
+                IngestConfig.MAX_TAIL_BYTES);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         node = IngestNode.open(config, disk, clocks, new Random(1), telemetry, () -> 0, () -> {});
     }

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.bench.BenchBatches;
-import io.openwit.bench.WalNode;
-import io.openwit.bench.WalNode.Behind;
 import io.openwit.bench.MeteredDisk;
 import io.openwit.bench.Producers;
+import io.openwit.bench.WalNode;
+import io.openwit.bench.WalNode.Behind;
 import io.openwit.guards.Effort;
 import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
@@ -90,7 +90,8 @@ class StartWithBacklogTest {
 
     private IngestNode openWithSmallSegments(MeteredDisk disk) throws IOException {
         IngestConfig config = new IngestConfig(dir, new NodeId("n1"), SMALL_SEGMENT_BYTES, 4 * SMALL_BACKLOG_BYTES, 0,
-                true, true, Map.of(), Duration.ofHours(1), 1 << 19, Duration.ofHours(1), 1 << 10, SMALL_SEGMENT_BYTES);
+                true, true, Map.of(), Duration.ofHours(1), 1 << 19, Duration.ofHours(1), 1 << 10, SMALL_SEGMENT_BYTES,
+                IngestConfig.MAX_TAIL_BYTES);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         return IngestNode.open(config, disk, clocks, new SplittableRandom(1), telemetry, () -> 0, () -> {});
     }

@@ -35,6 +35,7 @@ final class Setup {
                 100_000,
                 PART_WINDOW,
                 100_000,
-                1 << 20);
+                1 << 20,
+                IngestConfig.MAX_TAIL_BYTES);
     }
 }

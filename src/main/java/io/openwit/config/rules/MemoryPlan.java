@@ -4,6 +4,7 @@ import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.Role;
 import io.openwit.ingest.DedupWindow;
+import io.openwit.ingest.IngestConfig;
 import io.openwit.process.CommandException;
 import io.openwit.source.grpc.OtlpGrpcServer;
 import java.util.LinkedHashMap;
@@ -32,6 +33,7 @@ public record MemoryPlan(
     private static final long AOT_BYTES = 44 * MIB;
 
     private static final String AOT = "aot";
+    private static final String TAIL = "tail";
 
     /// Buffers for files and connections, besides the messages that gRPC collects. Connections that stall take up to
     /// a third of this at each OTLP door.
@@ -97,6 +99,11 @@ public record MemoryPlan(
         if (sum(parts) + AOT_BYTES <= ceiling + raised) {
             parts.put(AOT, AOT_BYTES);
         }
+        // The tail of the WAL only saves time too, and gets what is left.
+        long tail = Math.min(IngestConfig.MAX_TAIL_BYTES, ceiling + raised - sum(parts));
+        if (role.hasIngest() && tail >= IngestConfig.TAIL_STEP_BYTES) {
+            parts.put(TAIL, tail - tail % IngestConfig.TAIL_STEP_BYTES);
+        }
         return new MemoryPlan(ceiling, parts, rows, requests, sql);
     }
 
@@ -146,6 +153,11 @@ public record MemoryPlan(
 
     long heapBytes() {
         return parts.getOrDefault("heap", 0L);
+    }
+
+    /// Memory for the latest groups of the WAL; 0 if none is left.
+    public long tailBytes() {
+        return parts.getOrDefault(TAIL, 0L);
     }
 
     /// The JVM flag for the heap: `-Xmx448m`.

@@ -50,6 +50,16 @@ class MemoryPlanTest {
     }
 
     @Test
+    void theTailOfTheWalGetsOnlyMemoryThatIsLeft() throws ConfigException {
+        assertThat(plan(List.of("memory.max_memory_gb=8")).tailBytes()).isEqualTo(32 * MIB);
+        assertThat(plan(List.of("memory.max_memory_gb=1", "processing.dedup.max_entries=8388608")).tailBytes())
+                .isZero();
+        assertThat(plan(List.of("deployment.role=storage")).tailBytes()).isZero();
+        assertThat(List.of(plan(List.of()), plan(INGEST), plan(List.of("handoff.flight.endpoint=grpc://storage:9401"))))
+                .allMatch(plan -> plan.tailBytes() >= 16 * MIB && plan.fits());
+    }
+
+    @Test
     void theDefaultFollowsTheContainer() throws ConfigException {
         Config config = read(List.of());
 
