@@ -42,6 +42,9 @@ public final class Sealer {
     /// Smaller buffers are not compressed, because the compressed frame has a header and an end of its own.
     private static final int MIN_COMPRESSED_BYTES = 64;
 
+    /// Most numbers in a pattern that is recognised, such as the keys of a map.
+    private static final int MAX_PERIOD = 128;
+
     /// Up to this size, [#scratch] doubles when it grows.
     private static final int MAX_SPARE_BYTES = 4 << 20;
 
@@ -109,17 +112,39 @@ public final class Sealer {
 
     /// Adds a copy of the next buffer to the message.
     void buffer(Ints values) {
-        int length = values.size * Integer.BYTES;
-        scratchFor(length);
-        scratchInts.put(0, values.array, 0, values.size);
-        buffer(scratch, 0, length);
+        int period = mayRepeat(values.size, Integer.BYTES) ? values.period(MAX_PERIOD) : 0;
+        int copied = period == 0 ? values.size : period + Lz4Frame.LAST_LITERALS / Integer.BYTES;
+        scratchFor(copied * Integer.BYTES);
+        scratchInts.put(0, values.array, 0, copied);
+        bufferOfScratch(period * Integer.BYTES, values.size * Integer.BYTES);
     }
 
     void buffer(Longs values) {
-        int length = values.size * Long.BYTES;
-        scratchFor(length);
-        scratchLongs.put(0, values.array, 0, values.size);
-        buffer(scratch, 0, length);
+        int period = mayRepeat(values.size, Long.BYTES) && values.areEqual() ? 1 : 0;
+        int copied = period == 0 ? values.size : period + Lz4Frame.LAST_LITERALS / Long.BYTES;
+        scratchFor(copied * Long.BYTES);
+        scratchLongs.put(0, values.array, 0, copied);
+        bufferOfScratch(period * Long.BYTES, values.size * Long.BYTES);
+    }
+
+    private boolean mayRepeat(int count, int width) {
+        return codec == Codec.LZ4_FRAME
+                && count * width >= MIN_COMPRESSED_BYTES
+                && count * width <= Lz4Frame.MAX_BLOCK_BYTES;
+    }
+
+    /// Most columns have one value, or the same keys for each row. Their frames are written without a search.
+    ///
+    /// @param period bytes after which the buffer repeats itself, or 0 if [#scratch] has the whole buffer
+    private void bufferOfScratch(int period, int length) {
+        if (period == 0) {
+            buffer(scratch, 0, length);
+            return;
+        }
+        int at = bodyBytes();
+        bodies.putLong(length);
+        Lz4Frame.repeat(scratch, period, length, bodies);
+        endBuffer(at);
     }
 
     private void scratchFor(int bytes) {
@@ -143,6 +168,10 @@ public final class Sealer {
                 case LZ4_FRAME, ZSTD -> compress(bytes, from, length);
             }
         }
+        endBuffer(at);
+    }
+
+    private void endBuffer(int at) {
         metadata.buffer(at, bodyBytes() - at);
         buffers++;
         bodies.putWord(0, -bodies.size() & ALIGNMENT - 1);

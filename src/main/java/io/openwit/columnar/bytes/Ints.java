@@ -39,6 +39,18 @@ public final class Ints {
         }
     }
 
+    /// The distance at which the first value recurs, if all other values recur at that distance too; otherwise 0.
+    ///
+    /// @param most largest distance that is tried, beside a quarter of the size
+    public int period(int most) {
+        for (int distance = 1; distance <= Math.min(most, size / 4); distance++) {
+            if (array[distance] == array[0]) {
+                return Arrays.equals(array, 0, size - distance, array, distance, size) ? distance : 0;
+            }
+        }
+        return 0;
+    }
+
     /// Adds `length` values with undefined content.
     ///
     /// @return the index of the first one

@@ -29,6 +29,11 @@ public final class Longs {
         Arrays.fill(array, at, size, value);
     }
 
+    /// Whether all values are the same.
+    public boolean areEqual() {
+        return size == 0 || Arrays.equals(array, 0, size - 1, array, 1, size);
+    }
+
     /// Adds `length` values with undefined content.
     ///
     /// @return the index of the first one

@@ -6,6 +6,7 @@ import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4JNIFastResetCompressor;
@@ -27,12 +28,19 @@ import net.jpountz.xxhash.XXHashFactory;
 ///
 /// Source: LZ4 Frame Format Description 1.6.4.
 public final class Lz4Frame implements AutoCloseable {
+    public static final int MAX_BLOCK_BYTES = 4 << 20;
+    public static final int LAST_LITERALS = 8;
+
     private static final LZ4SafeDecompressor DECOMPRESSOR = LZ4Factory.nativeInstance().safeDecompressor();
     private static final XXHash32 HASH = XXHashFactory.fastestInstance().hash32();
 
     private static final int MAGIC = 0x184D2204;
     private static final int STORED = 0x80000000;
-    private static final int MAX_BLOCK_BYTES = 4 << 20;
+    private static final int LEAST_MATCH = 4;
+
+    /// A length of this value in a token continues in further bytes.
+    private static final int LONG_RUN = 15;
+
     private static final int ACCELERATION = 4;
 
     private static final int VERSION_MASK = 0xC0;
@@ -52,10 +60,7 @@ public final class Lz4Frame implements AutoCloseable {
 
     /// Appends the bytes to `out` as one frame.
     public void compress(byte[] bytes, int from, int length, Bytes out) {
-        out.putInt(MAGIC);
-        out.put(FLAGS);
-        out.put(LARGEST_BLOCKS);
-        out.put(HEADER_CHECKSUM);
+        putHeader(out);
         for (int done = 0; done < length; done += MAX_BLOCK_BYTES) {
             int block = Math.min(MAX_BLOCK_BYTES, length - done);
             int room = compressor.maxCompressedLength(block);
@@ -71,6 +76,46 @@ public final class Lz4Frame implements AutoCloseable {
             }
         }
         out.putInt(0);
+    }
+
+    /// Appends a frame whose content is one pattern over and over. Its block has the pattern, one match, and the end
+    /// of the content, which must be literals.
+    ///
+    /// Source: LZ4 Block Format Description, "End of block conditions".
+    ///
+    /// @param first the first bytes of the content: the pattern, and [#LAST_LITERALS] more
+    /// @param period length of the pattern, below 64 KiB
+    /// @param length of the content: at least twice [#LAST_LITERALS] longer than the pattern, and at most
+    ///     [#MAX_BLOCK_BYTES]
+    public static void repeat(byte[] first, int period, int length, Bytes out) {
+        putHeader(out);
+        int at = out.room(Integer.BYTES);
+        int match = length - period - LAST_LITERALS - LEAST_MATCH;
+        out.put((byte) (Math.min(period, LONG_RUN) << 4 | Math.min(match, LONG_RUN)));
+        putRestOfLength(period, out);
+        out.put(first, 0, period);
+        out.putWord(period, Short.BYTES);
+        putRestOfLength(match, out);
+        out.put((byte) (LAST_LITERALS << 4));
+        out.put(first, (length - LAST_LITERALS) % period, LAST_LITERALS);
+        LittleEndian.putInt(out.array, at, out.size() - at - Integer.BYTES);
+        out.putInt(0);
+    }
+
+    private static void putHeader(Bytes out) {
+        out.putInt(MAGIC);
+        out.put(FLAGS);
+        out.put(LARGEST_BLOCKS);
+        out.put(HEADER_CHECKSUM);
+    }
+
+    /// Appends what a length has beyond its four bits in the token, as bytes that are added up.
+    private static void putRestOfLength(int length, Bytes out) {
+        if (length >= LONG_RUN) {
+            int at = out.room((length - LONG_RUN) / 255);
+            Arrays.fill(out.array, at, out.size(), (byte) 255);
+            out.put((byte) ((length - LONG_RUN) % 255));
+        }
     }
 
     /// Releases the native state, which the garbage collector does not release.

@@ -68,6 +68,39 @@ class Lz4FrameTest {
     }
 
     @Test
+    void aRepeatedPatternComesBackAtEveryLength() throws IOException {
+        Random random = new Random(SEED);
+        // The lengths in a token end at 15, and each further byte adds up to 255.
+        for (int period : new int[] {1, 4, 14, 15, 16, 269, 270, 512}) {
+            byte[] pattern = new byte[period];
+            random.nextBytes(pattern);
+            for (int more = 2 * Lz4Frame.LAST_LITERALS; more < 600; more++) {
+                byte[] content = repeated(pattern, period + more);
+
+                assertThat(read(repeatFrame(content, period), content.length)).isEqualTo(content);
+            }
+        }
+        byte[] largest = repeated(new byte[] {1, 2, 3}, Lz4Frame.MAX_BLOCK_BYTES);
+        try (LZ4FrameInputStream in = new LZ4FrameInputStream(new ByteArrayInputStream(repeatFrame(largest, 3)))) {
+            assertThat(in.readAllBytes()).isEqualTo(largest);
+        }
+    }
+
+    private static byte[] repeated(byte[] pattern, int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = pattern[i % pattern.length];
+        }
+        return bytes;
+    }
+
+    private static byte[] repeatFrame(byte[] content, int period) {
+        Bytes out = new Bytes(16);
+        Lz4Frame.repeat(Arrays.copyOf(content, period + Lz4Frame.LAST_LITERALS), period, content.length, out);
+        return Arrays.copyOf(out.array(), out.size());
+    }
+
+    @Test
     void othersReadOurFrames() throws IOException {
         byte[] content = content(new Random(SEED), 6 << 20);
         try (LZ4FrameInputStream in = new LZ4FrameInputStream(new ByteArrayInputStream(frame(content)))) {
