@@ -27,6 +27,9 @@ final class FailedRequests {
     /// to get *Unavailable*.
     static final int MAX_KEPT_BYTES = 16 << 20;
 
+    /// So many bytes at each end of a request tell it from others, because they have the times of its rows.
+    private static final int CHECKED_BYTES = 16 << 10;
+
     private final Rejects rejects;
 
     /// The contents of failed requests, oldest first.
@@ -41,11 +44,14 @@ final class FailedRequests {
         this.rejects = rejects;
     }
 
-    /// A number that stands for the content of a request. If two contents have the same number, one of them may be kept
-    /// at its first failure.
+    /// A number that stands for the content of a request, made from its length and both its ends. If two contents have
+    /// the same number, one of them may be kept at its first failure.
     static long contentOf(RequestBody body) {
+        int head = Math.min(body.length(), CHECKED_BYTES);
+        int tail = Math.min(body.length() - head, CHECKED_BYTES);
         CRC32C checksum = new CRC32C();
-        checksum.update(body.array(), 0, body.length());
+        checksum.update(body.array(), 0, head);
+        checksum.update(body.array(), body.length() - tail, tail);
         return checksum.getValue() << 32 | body.length();
     }
 
