@@ -7,6 +7,7 @@ import io.openwit.columnar.bytes.Longs;
 import io.openwit.columnar.bytes.Slice;
 import io.openwit.columnar.bytes.Utf8;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 
 /// The distinct strings of a column, numbered in the order of their first appearance.
@@ -36,6 +37,8 @@ public final class Dictionary {
     private static final long C2 = 0xC2B2AE3D27D4EB4FL;
     private static final ArrowType.Int INDEX = new ArrowType.Int(32, true);
 
+    private static final AtomicLong VERSIONS = new AtomicLong();
+
     private final MendedTexts mended;
     private final boolean isBinary;
     private final Bytes texts = new Bytes(1024);
@@ -55,6 +58,7 @@ public final class Dictionary {
     private final Ints hashes = new Ints(256);
 
     private int mark;
+    private long version = VERSIONS.incrementAndGet();
 
     /// Takes what [#prefetch] reads, so that the compiler keeps the reads.
     private long prefetched;
@@ -103,6 +107,11 @@ public final class Dictionary {
 
     public int size() {
         return hashes.size;
+    }
+
+    /// Changes when entries are removed. Each version is unique among all dictionaries.
+    long version() {
+        return version;
     }
 
     /// The texts, one after another.
@@ -306,6 +315,7 @@ public final class Dictionary {
     /// Removes the entries added after [#mark], the last one first, so that the probing of the others is not
     /// interrupted.
     void backToMark() {
+        version = VERSIONS.incrementAndGet();
         while (hashes.size > mark) {
             removeLast();
         }
@@ -339,6 +349,7 @@ public final class Dictionary {
         } else {
             Arrays.fill(slots, FREE);
         }
+        version = VERSIONS.incrementAndGet();
         taken = 0;
         mark = 0;
         texts.truncate(0);

@@ -120,19 +120,38 @@ public final class Fingerprint {
     ///
     /// @return the hash of the string
     public int add(int tag, byte[] bytes, int from, int length, int count, long[] high, long[] low) {
-        long tweak = (long) tag << 32 | length;
-        // Adding the string to a state of zeros gives the values that it adds to any state.
-        resume(0, 0);
-        int hash = add(tag, bytes, from, length);
-        long one = a ^ Long.rotateRight(tweak, 8);
-        long two = b - a;
+        int hash = terms(bytes, from, length);
+        long one = termOne();
+        long two = termTwo();
         for (int i = 0; i < count; i++) {
-            long stateLow = low[i];
-            long stateHigh = (Long.rotateRight(high[i] ^ tweak, 8) + stateLow) ^ one;
-            high[i] = stateHigh;
-            low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + two;
+            addTerms(tag, length, one, two, high, low, i);
         }
         return hash;
+    }
+
+    /// Calculates the two words that a string adds to any state, [#termOne] and [#termTwo]. The open state is lost.
+    ///
+    /// @return the hash of the string
+    int terms(byte[] bytes, int from, int length) {
+        // The tweak cancels this state, so the round leaves only the terms.
+        resume(length, 0);
+        return add(0, bytes, from, length);
+    }
+
+    long termOne() {
+        return a;
+    }
+
+    long termTwo() {
+        return b - a;
+    }
+
+    /// Adds a string by its terms to the `i`th of several fingerprints.
+    static void addTerms(int tag, int length, long one, long two, long[] high, long[] low, int i) {
+        long stateLow = low[i];
+        long stateHigh = (Long.rotateRight(high[i] ^ ((long) tag << 32 | length), 8) + stateLow) ^ one;
+        high[i] = stateHigh;
+        low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + two;
     }
 
     /// Adds two numbers to each of several fingerprints. Their states are in `high` and `low`.
@@ -255,10 +274,7 @@ public final class Fingerprint {
                 }
                 hashes[i] = folded(one ^ two);
             }
-            long stateLow = low[i];
-            long stateHigh = (Long.rotateRight(high[i] ^ ((long) tag << 32 | length), 8) + stateLow) ^ one;
-            high[i] = stateHigh;
-            low[i] = (Long.rotateLeft(stateLow, 3) ^ stateHigh) + two;
+            addTerms(tag, length, one, two, high, low, i);
         }
     }
 

@@ -2,7 +2,6 @@ package io.openwit.columnar;
 
 import io.openwit.columnar.bytes.Ints;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.arrow.vector.complex.MapVector;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -16,14 +15,10 @@ public final class MapColumn extends Column {
     /// Stands for a value that is unset, until [#close].
     private static final int UNSET = -1;
 
-    private static final AtomicLong VERSIONS = new AtomicLong();
-
     private final Ints offsets = new Ints(256);
     private final DictColumn keys;
     private final DictColumn values;
     private boolean anyUnset;
-
-    private long version = VERSIONS.incrementAndGet();
 
     /// The first runs of [#repeats], and the entries in their copies.
     private int summedRuns;
@@ -37,7 +32,7 @@ public final class MapColumn extends Column {
 
     /// Changes when the numbers of keys become invalid. Each version is unique among all maps.
     public long version() {
-        return version;
+        return keys.dictionary.version();
     }
 
     /// Returns the number of a key, for [#keys]. A new key is entered.
@@ -189,7 +184,6 @@ public final class MapColumn extends Column {
         summedRuns = 0;
         summedEntries = 0;
         anyUnset = false;
-        version = VERSIONS.incrementAndGet();
     }
 
     @Override

@@ -224,12 +224,14 @@ final class AttributeStore {
             Arrays.fill(numbers, 0, count, known.index(bytes, from, length, hash));
             return;
         }
-        fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, 0, count, highs, lows, textKeys);
         if (expectsNew) {
+            fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, 0, count, highs, lows, textKeys);
             known.enter(bytes, contents, at, count, numbers);
-        } else {
-            known.index(bytes, contents, at, 0, count, textKeys, numbers);
+            return;
         }
+        int done = row.frequentTexts.add(AnyValues.TEXT_TAG, bytes, contents, at, count, highs, lows, known, numbers);
+        fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, done, count, highs, lows, textKeys);
+        known.index(bytes, contents, at, done, count, textKeys, numbers);
     }
 
     /// Whether all strings are equal, as they often are for a host or a process.

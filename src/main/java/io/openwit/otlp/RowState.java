@@ -2,6 +2,7 @@ package io.openwit.otlp;
 
 import io.openwit.columnar.DictColumn;
 import io.openwit.columnar.Fingerprint;
+import io.openwit.columnar.FrequentTexts;
 import io.openwit.columnar.TextKeys;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
@@ -31,6 +32,8 @@ final class RowState {
 
     /// Fingerprint of key lists. They are hashed once, not with every row.
     final Fingerprint keysFingerprint;
+
+    final FrequentTexts frequentTexts;
 
     final AnyValues values;
 
@@ -76,6 +79,7 @@ final class RowState {
         this.limits = limits;
         maxValueBytes = limits.maxValueBytes();
         fingerprint = new Fingerprint(key);
+        frequentTexts = new FrequentTexts(fingerprint);
         keysFingerprint = new Fingerprint(key);
         check = new WireCheck(wire, limits.maxDepth());
         values = new AnyValues(this);
