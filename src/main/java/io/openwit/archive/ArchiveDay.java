@@ -7,7 +7,6 @@ import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.archive.CatalogueEntry.Begun;
 import io.openwit.archive.CatalogueEntry.Ended;
 import io.openwit.archive.CatalogueEntry.LeftOut;
-import io.openwit.archive.CatalogueEntry.Merged;
 import io.openwit.columnar.Schemas;
 import io.openwit.disk.Crc32cMath;
 import io.openwit.disk.Disk;
@@ -19,15 +18,11 @@ import io.openwit.wal.Frame;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
@@ -124,7 +119,7 @@ final class ArchiveDay implements Closeable {
         Path dir = config.dir().resolve(DayFiles.folderOf(date));
         disk.createDirectories(dir);
         Path path = dir.resolve(CatalogueFormat.NAME);
-        boolean whole = sureBytes == 0 || isWhole(disk, path, sureBytes);
+        boolean whole = sureBytes == 0 || DayRecovery.isWhole(disk, path, sureBytes);
         if (!whole) {
             String what = sureBytes == ALL
                     ? " is damaged or missing"
@@ -136,26 +131,13 @@ final class ArchiveDay implements Closeable {
         ArchiveDay day = new ArchiveDay(config, disk, writes, date, dir, catalogue);
         try {
             day.volume = forcedAtOnce ? disk.volume(dir).orElse(null) : null;
-            if (whole) {
-                day.recover(sureBytes, damage);
-            } else {
-                day.takeOver();
-            }
+            DayRecovery recovery = new DayRecovery(disk, dir, catalogue, damage);
+            day.continueFrom(whole ? recovery.recover(sureBytes) : recovery.takeOver());
         } catch (IOException | RuntimeException e) {
             day.close();
             throw e;
         }
         return day;
-    }
-
-    private static boolean isWhole(Disk disk, Path path, long sureBytes) throws IOException {
-        if (!disk.exists(path)) {
-            return false;
-        }
-        try (DiskFile file = disk.openForReading(path)) {
-            long sure = sureBytes == ALL ? file.size() : sureBytes;
-            return CatalogueReader.read(file, sure, _ -> {}) == sure;
-        }
     }
 
     private ArchiveDay(
@@ -166,6 +148,13 @@ final class ArchiveDay implements Closeable {
         this.date = date;
         this.dir = dir;
         this.catalogue = catalogue;
+    }
+
+    private void continueFrom(DayRecovery.Found found) {
+        catalogueBytes = found.catalogueBytes();
+        files = found.files();
+        found.streams().forEach(stream -> streams.put(stream.key, stream));
+        directoriesToSync.addAll(found.directoriesToSync());
     }
 
     LocalDate date() {
@@ -418,111 +407,5 @@ final class ArchiveDay implements Closeable {
             entries = larger.put(entries.flip());
         }
         CatalogueFormat.write(entry, entries);
-    }
-
-    // --- recovery
-
-    private void recover(long sureBytes, Consumer<String> damage) throws IOException {
-        Map<Integer, ArchiveStream> known = new HashMap<>();
-        catalogueBytes = CatalogueReader.read(catalogue, sureBytes, entry -> learn(entry, known));
-        if (catalogueBytes == 0) {
-            catalogue.truncate(0);
-            catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1, 0);
-            catalogueBytes = CatalogueFormat.MAGIC.length;
-        } else {
-            catalogue.truncate(catalogueBytes);
-        }
-        catalogue.force();
-        disk.syncDirectory(dir);
-        if (sureBytes == ALL) {
-            // The day was closed earlier. Its streams stay unchanged, and new ones are begun.
-            streams.clear();
-            return;
-        }
-        removeUnknownFiles(known);
-        for (ArchiveStream stream : known.values()) {
-            cut(stream, damage);
-        }
-    }
-
-    /// Continues with a rebuilt catalogue, in the streams that are complete.
-    private void takeOver() throws IOException {
-        Map<Integer, ArchiveStream> known = new HashMap<>();
-        catalogueBytes = CatalogueReader.read(catalogue, ALL, entry -> learn(entry, known));
-        for (ArchiveStream stream : List.copyOf(streams.values())) {
-            if (disk.size(stream.path) != stream.length) {
-                streams.remove(stream.key);
-            }
-        }
-    }
-
-    private void learn(CatalogueEntry entry, Map<Integer, ArchiveStream> known) {
-        switch (entry) {
-            case Begun begun -> {
-                Key key = new Key(begun.tenant(), begun.signal());
-                Path path = DayFiles.folderOf(dir, key).resolve(begun.name());
-                ArchiveStream stream = new ArchiveStream(key, begun.file(), path, begun.length());
-                known.put(begun.file(), stream);
-                streams.put(key, stream);
-                files = Math.max(files, begun.file() + 1);
-            }
-            case Archived archived -> {
-                ArchiveStream stream = known.get(archived.file());
-                if (stream != null) {
-                    stream.length = archived.offset() + archived.length();
-                }
-            }
-            case Ended ended -> {
-                ArchiveStream stream = known.get(ended.file());
-                if (stream != null) {
-                    stream.length = ended.length();
-                    streams.remove(stream.key);
-                }
-            }
-            case LeftOut _ -> {
-                // A gap belongs to no file.
-            }
-            case Merged merged -> {
-                Key key = new Key(merged.tenant(), merged.signal());
-                Path path = DayFiles.folderOf(dir, key).resolve(merged.name());
-                merged.sources().forEach(known::remove);
-                known.put(merged.file(), new ArchiveStream(key, merged.file(), path, merged.length()));
-                files = Math.max(files, merged.file() + 1);
-            }
-        }
-    }
-
-    private void cut(ArchiveStream stream, Consumer<String> damage) throws IOException {
-        try (DiskFile file = disk.open(stream.path)) {
-            long size = file.size();
-            if (UnlistedBytes.isNoted(disk, stream.path)) {
-                streams.remove(stream.key, stream);
-            } else if (size < stream.length) {
-                damage.accept(stream.path + " has " + size + " bytes, but " + stream.length
-                        + " were forced; the file is left unchanged; " + ArchiveScrub.STREAM_REMEDY);
-                streams.remove(stream.key, stream);
-            } else if (size > stream.length) {
-                LOG.info("archive file truncated to its forced length: file=" + stream.path + " from=" + size + " to="
-                        + stream.length);
-                file.truncate(stream.length);
-                file.force();
-            }
-        } catch (NoSuchFileException _) {
-            damage.accept(stream.path + " is missing, but " + stream.length
-                    + " bytes of it were forced; " + ArchiveScrub.STREAM_REMEDY);
-            streams.remove(stream.key, stream);
-        }
-    }
-
-    private void removeUnknownFiles(Map<Integer, ArchiveStream> known) throws IOException {
-        Set<Path> names = new HashSet<>();
-        known.values().forEach(stream -> names.add(stream.path));
-        for (Path path : DayFiles.streams(disk, dir)) {
-            if (!names.contains(path) && !UnlistedBytes.isNoted(disk, path)) {
-                LOG.info("deleting unforced archive file, its batches are read from the WAL again: file=" + path);
-                disk.delete(path);
-                directoriesToSync.add(path.getParent());
-            }
-        }
     }
 }
