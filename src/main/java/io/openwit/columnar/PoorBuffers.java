@@ -12,7 +12,7 @@ final class PoorBuffers {
     static final int SKIPPED_BATCHES = 15;
 
     /// A buffer is poor if compression saves less than this fraction of it.
-    private static final int LEAST_SAVED_SHARE = 6;
+    private static final int LEAST_SAVED_SHARE = 4;
 
     /// Smaller buffers are always compressed, because they say little about the next batch.
     private static final int LARGE_BYTES = 16 << 10;
