@@ -10,6 +10,11 @@ public final class RowOrdinals {
     /// Most slots that are kept after a part. They are enough for a part that fills a batch of the default size.
     private static final int KEPT_SLOTS = 1 << 15;
 
+    /// A table has up to so many slots for each row. In a sparse one, a row seldom meets another, so the processor
+    /// predicts the search.
+    private static final int SPARSE = 16;
+    private static final int DENSE = 4;
+
     private int[] slots = new int[512];
     private int mask;
     private long[] highs = new long[256];
@@ -21,7 +26,7 @@ public final class RowOrdinals {
     ///
     /// @param rows most rows of the part, in all its pieces
     public void open(int rows) {
-        int size = Integer.highestOneBit(Math.max(rows, 1)) * 4;
+        int size = Integer.highestOneBit(Math.max(rows, 1)) * (rows < KEPT_SLOTS / SPARSE ? SPARSE : DENSE);
         if (slots.length < size) {
             slots = new int[size];
         }

@@ -4,6 +4,7 @@ import io.openwit.columnar.Column;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.Fingerprint;
 import io.openwit.columnar.SpanColumns;
+import io.openwit.columnar.TextKeys;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
 import io.openwit.columnar.bytes.Slice;
@@ -71,6 +72,10 @@ final class SpanReader implements RowReader {
     private final int[] eventsEnd = new int[OpenRows.ROWS];
 
     private final int[] linksEnd = new int[OpenRows.ROWS];
+
+    /// The dictionary keys of the names, and those of texts that need none.
+    private final TextKeys names = new TextKeys(OpenRows.ROWS);
+    private final TextKeys otherTexts = new TextKeys(OpenRows.ROWS);
 
     SpanReader(RowState row, OpenRows rows) {
         this.row = row;
@@ -171,6 +176,10 @@ final class SpanReader implements RowReader {
             span[i] = Slice.of(at + 2, 8);
             at += 10;
         }
+        if (end - at >= 2 && bytes[at] == SpanTag.TRACE_STATE) {
+            at = wire.pass(at + 1, end);
+            state[i] = wire.content(at);
+        }
         if (end - at >= 10 && bytes[at] == SpanTag.PARENT_SPAN_ID && bytes[at + 1] == 8) {
             parent[i] = Slice.of(at + 2, 8);
             at += 10;
@@ -191,6 +200,10 @@ final class SpanReader implements RowReader {
         }
         if (end - at >= 2 && bytes[at] == SpanTag.ATTRIBUTES) {
             at = attributes.addRun(SpanTag.ATTRIBUTES, at + 1, end);
+        }
+        if (end - at >= 2 && bytes[at] == SpanTag.STATUS) {
+            at = wire.pass(at + 1, end);
+            status = wire.content(at);
         }
         // The tag of the flags has two bytes.
         if (end - at >= 6 && bytes[at] == (byte) SpanTag.FLAGS && bytes[at + 1] == 1) {
@@ -383,7 +396,7 @@ final class SpanReader implements RowReader {
         out.parentSpanId.append(bytes, parent, 0, row.ids(parent, 0, count, 8), count);
         out.traceState.append(bytes, state, 0, row.texts(state, 0, count), count);
         out.flags.append(flags, 0, all, count);
-        out.name.append(bytes, name, 0, count);
+        out.name.append(bytes, name, count, names);
         out.kind.append(kind, 0, all, count);
         if (hasTimeOutOfRange) {
             row.clearOutOfRange(start, count);
@@ -443,12 +456,12 @@ final class SpanReader implements RowReader {
                 fingerprint.add(itsSpan, 0);
                 row.addOptional(PARENT_TAG, parent[i]);
             }
-            row.add(NAME_TAG, name[i]);
-            row.addOptional(STATE_TAG, state[i]);
-            row.addOptional(STATUS_TAG, statusMessage[i]);
             rows.high[i] = fingerprint.stateHigh();
             rows.low[i] = fingerprint.stateLow();
         }
+        fingerprint.add(NAME_TAG, bytes, name, 0, 0, count, rows.high, rows.low, names);
+        row.addOptional(STATE_TAG, state, count, rows.high, rows.low, otherTexts);
+        row.addOptional(STATUS_TAG, statusMessage, count, rows.high, rows.low, otherTexts);
     }
 
     /// Combines two numbers in one word.
