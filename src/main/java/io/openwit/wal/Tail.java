@@ -22,15 +22,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: the monitor guards the list of chunks and their borrowers.
 public final class Tail {
-    /// A larger group bypasses the tail.
+    /// Bytes of a chunk, unless segments are smaller. A larger group bypasses the tail.
     public static final int CHUNK_BYTES = 4 << 20;
 
     /// Enough for a round of the archive, 50 ms, at 500 MB/s.
     public static final long MAX_BYTES = 32 << 20;
 
-    /// The smallest group that begins a chunk. Smaller ones are cheap to read from the page cache.
-    static final int LARGE_GROUP_BYTES = 128 << 10;
+    /// A group begins a chunk only if it fills 1/32 of it. Smaller ones are cheap to read from the page cache.
+    static final int LARGE_GROUP_SHARE = 32;
 
+    private final int chunkBytes;
     private final long maxChunks;
     private final CounterDataPoint readHere;
     private final CounterDataPoint readFromFiles;
@@ -38,8 +39,8 @@ public final class Tail {
     /// The oldest first. The writer appends to the last.
     private final List<Chunk> chunks = new ArrayList<>();
 
-    private static final class Chunk {
-        private final ByteBuffer memory = LargeMemory.buffer(CHUNK_BYTES);
+    private final class Chunk {
+        private final ByteBuffer memory = LargeMemory.buffer(chunkBytes);
 
         private long segment;
 
@@ -56,7 +57,7 @@ public final class Tail {
         }
 
         private boolean canAppend(long number, long offset, long bytes) {
-            return segment == number && offset == to && offset + bytes <= from + CHUNK_BYTES;
+            return segment == number && offset == to && offset + bytes <= from + chunkBytes;
         }
 
         private ByteBuffer slice(long offset, int length) {
@@ -65,10 +66,11 @@ public final class Tail {
     }
 
     /// @param maxBytes rounded down to whole chunks; with 0 every group bypasses the tail
-    Tail(long maxBytes, Metrics metrics) {
+    Tail(long maxBytes, long segmentBytes, Metrics metrics) {
         readHere = metrics.walRowsReadBytes.labelValues("tail");
         readFromFiles = metrics.walRowsReadBytes.labelValues("file");
-        maxChunks = maxBytes / CHUNK_BYTES;
+        chunkBytes = (int) Math.min(CHUNK_BYTES, segmentBytes);
+        maxChunks = maxBytes / chunkBytes;
     }
 
     // --- the writer
@@ -80,7 +82,7 @@ public final class Tail {
     synchronized @Nullable ByteBuffer reserve(long segment, long offset, long bytes) {
         Chunk chunk = chunks.isEmpty() ? null : chunks.getLast();
         if (chunk == null || !chunk.canAppend(segment, offset, bytes)) {
-            chunk = bytes < LARGE_GROUP_BYTES || bytes > CHUNK_BYTES ? null : takeChunk();
+            chunk = bytes < chunkBytes / LARGE_GROUP_SHARE || bytes > chunkBytes ? null : takeChunk();
             if (chunk == null) {
                 return null;
             }

@@ -40,7 +40,7 @@ public record WalConfig(
         }
     }
 
-    /// With the largest tail.
+    /// Without a tail.
     public WalConfig(
             Path directory,
             NodeId node,
@@ -49,6 +49,6 @@ public record WalConfig(
             long reserveBytes,
             boolean syncOnWrite,
             Duration headsAge) {
-        this(directory, node, segmentBytes, maxBytes, reserveBytes, syncOnWrite, headsAge, Tail.MAX_BYTES);
+        this(directory, node, segmentBytes, maxBytes, reserveBytes, syncOnWrite, headsAge, 0);
     }
 }

@@ -9,7 +9,6 @@ import io.openwit.flight.SplitMessages;
 import io.openwit.handoff.HandoffConfig.Compression;
 import io.openwit.model.TenantId;
 import io.openwit.wal.Frame;
-import io.openwit.wal.Tail;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,7 +57,6 @@ class BatchReaderTest {
     /// Each batch has a segment, and therefore a chunk of the tail, of its own.
     @Test
     void messagesKeepTheirChunkOfTheTailUntilTheyAreReleased() throws Exception {
-        long chunks = Tail.MAX_BYTES / Tail.CHUNK_BYTES;
         try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L));
                 BatchReader reader = readerOf(wal)) {
             appendLarge(wal);
@@ -67,7 +65,7 @@ class BatchReaderTest {
             ByteBuffer expected = first.rows();
             reader.messages(first);
 
-            for (int i = 0; i < chunks; i++) {
+            for (int i = 0; i < FollowedWal.TAIL_CHUNKS; i++) {
                 appendLarge(wal);
                 reader.next(_ -> true);
             }

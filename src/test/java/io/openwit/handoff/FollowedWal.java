@@ -26,6 +26,8 @@ import java.util.Set;
 /// A real WAL that tests append to and follow. Rows that it has already are marked as duplicates.
 public final class FollowedWal implements AutoCloseable {
     public static final NodeId NODE = new NodeId("n1");
+    static final int TAIL_CHUNKS = 8;
+    private static final int SEGMENT_BYTES = 1 << 20;
 
     private final WalConfig config;
     private final Clocks clocks;
@@ -45,7 +47,9 @@ public final class FollowedWal implements AutoCloseable {
 
     public FollowedWal(Path data, NodeId node, Clocks clocks) throws IOException {
         this.clocks = clocks;
-        config = new WalConfig(data.resolve("wal"), node, 1 << 20, 64 << 20, 0, true, Duration.ofHours(1));
+        config = new WalConfig(
+                data.resolve("wal"), node, SEGMENT_BYTES, 64 << 20, 0, true, Duration.ofHours(1),
+                (long) TAIL_CHUNKS * SEGMENT_BYTES);
         open();
     }
 

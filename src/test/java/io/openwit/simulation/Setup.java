@@ -21,7 +21,13 @@ final class Setup {
 
     private Setup() {}
 
+    /// Without a tail, so that followers read the files.
     static IngestConfig config(int maxSegments) {
+        return config(maxSegments, 0);
+    }
+
+    /// @param tailChunks a chunk of the tail is as large as a segment
+    static IngestConfig config(int maxSegments, int tailChunks) {
         return new IngestConfig(
                 DATA,
                 NODE,
@@ -36,6 +42,6 @@ final class Setup {
                 PART_WINDOW,
                 100_000,
                 1 << 20,
-                IngestConfig.MAX_TAIL_BYTES);
+                (long) tailChunks * SEGMENT_BYTES);
     }
 }

@@ -29,7 +29,9 @@ final class Simulation {
     private Simulation(long seed, Mutation mutation) {
         // A separate generator, so that its numbers do not depend on how often the world uses its own.
         random = new Random(seed * 31 + 7);
-        world = new World(seed, mutation, 4 + (int) Math.floorMod(seed, 5L), seed % STORING == 0);
+        // Three seeds in seven have a tail, of one to three chunks.
+        int tailChunks = Math.max(0, Math.floorMod(seed, 7) - 3);
+        world = new World(seed, mutation, 4 + (int) Math.floorMod(seed, 5L), tailChunks, seed % STORING == 0);
     }
 
     /// Runs one seed.

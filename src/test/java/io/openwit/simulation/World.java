@@ -2,6 +2,7 @@ package io.openwit.simulation;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.Disk;
+import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.SteppedNode;
 import io.openwit.model.Outcome;
 import io.openwit.simulation.SimulatedDisk.Failure;
@@ -43,7 +44,7 @@ final class World {
 
     private final Random random;
     private final Mutation mutation;
-    private final int maxSegments;
+    private final IngestConfig config;
     private final Ledger ledger = new Ledger();
     private final Traffic traffic;
     private final SimulatedClocks clocks = new SimulatedClocks();
@@ -72,14 +73,14 @@ final class World {
     ///
     /// @param seed determines all random choices
     World(long seed, Mutation mutation, int maxSegments) {
-        this(seed, mutation, maxSegments, false);
+        this(seed, mutation, maxSegments, 0, false);
     }
 
     /// @param stores whether to use the real handoff with a simulated storage
-    World(long seed, Mutation mutation, int maxSegments, boolean stores) {
+    World(long seed, Mutation mutation, int maxSegments, int tailChunks, boolean stores) {
         random = new Random(seed);
         this.mutation = mutation;
-        this.maxSegments = maxSegments;
+        config = Setup.config(maxSegments, tailChunks);
         traffic = new Traffic(random, ledger, stores);
         disk = new SimulatedDisk(random.nextLong());
         way = stores ? Optional.of(new WayToStorage(random.nextLong(), violations)) : Optional.empty();
@@ -178,7 +179,7 @@ final class World {
         Disk seen = mutation.of(disk);
         try {
             SteppedNode opened = SteppedNode.open(
-                    Setup.config(maxSegments), seen, clocks, random, telemetry, () -> poisonings++);
+                    config, seen, clocks, random, telemetry, () -> poisonings++);
             node = Optional.of(opened);
             for (Recorder recorder : recorders) {
                 recorder.open(opened.wal());

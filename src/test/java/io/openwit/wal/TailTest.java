@@ -104,7 +104,7 @@ class TailTest {
     void smallGroupsAndGroupsLargerThanAChunkBypassTheTail() throws IOException {
         Follower follower = open(TAIL_BYTES);
 
-        expect(follower, write(Tail.LARGE_GROUP_BYTES / 2));
+        expect(follower, write(Tail.CHUNK_BYTES / Tail.LARGE_GROUP_SHARE / 2));
         expect(follower, write(Tail.CHUNK_BYTES));
 
         assertThat(readFrom("tail")).isZero();

@@ -65,8 +65,7 @@ final class RunningIngest {
         timeline = around.timeline();
         IngestConfig config = new IngestConfig(
                 DATA, name, SEGMENT_BYTES, SEGMENTS * SEGMENT_BYTES, RESERVE_BYTES, true, true, Map.of(), ROW_WINDOW,
-                WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20,
-                IngestConfig.MAX_TAIL_BYTES);
+                WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20, SEGMENT_BYTES);
         IngestNode.adoptKey(config, disk, KEY);
         node = SteppedNode.open(config, disk, process, timeline.random(), process.telemetry(), this::poisoned);
         Destination to = new Destination(Destination.ONLY, new FlightEndpoint("storage", 9401));
