@@ -1,4 +1,4 @@
-/// Reads and decompresses bodies, and limits connections, for all doors. The doors are in the packages below.
+/// Reads and decompresses bodies, for all doors. The doors themselves are in the packages below.
 @NullMarked
 package io.openwit.source;
 

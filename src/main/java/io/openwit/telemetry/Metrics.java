@@ -213,11 +213,6 @@ public final class Metrics {
             "openwit_memory_permits_bytes", "bytes",
             "Memory for requests that have no answer yet; requests are throttled at the limit",
             new Label("state", "`used` or `limit`"));
-    public final Gauge doorConnections = gauge(
-            "openwit_door_connections", "connections",
-            "Connections of an OTLP door; at the limit further clients wait, and idle connections are closed",
-            new Label("source", "`grpc` or `http`"),
-            new Label("state", "`open` or `limit`"));
     public final Gauge diskReserveBytes = gauge(
             "openwit_disk_reserve_bytes", "bytes",
             "Space on the volume of the WAL",

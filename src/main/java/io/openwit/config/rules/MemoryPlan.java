@@ -35,8 +35,8 @@ public record MemoryPlan(
     private static final String AOT = "aot";
     private static final String TAIL = "tail";
 
-    /// Buffers for files and connections, besides the messages that gRPC collects. Connections that stall take up to
-    /// a third of this at each OTLP door.
+    /// Buffers for files and connections, besides the messages that gRPC collects. HTTP connections that stall take
+    /// up to a third of this.
     private static final long BUFFER_BYTES = 48 * MIB;
 
     /// Records that librdkafka has fetched ahead: `queued.max.messages.kbytes`.

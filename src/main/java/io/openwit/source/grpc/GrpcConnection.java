@@ -27,30 +27,26 @@ final class GrpcConnection extends ChannelInboundHandlerAdapter {
     private final GrpcHttp2ConnectionHandler http2;
     private final ChannelHandler negotiation;
     private final ExportCall.Door door;
-    private final GrpcLoops loops;
     private final boolean hasTls;
     private final CountedConnection counted = new CountedConnection();
 
     private GrpcConnection(
-            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Door door, GrpcLoops loops,
-            boolean hasTls) {
+            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Door door, boolean hasTls) {
         this.http2 = http2;
         this.negotiation = negotiation;
         this.door = door;
-        this.loops = loops;
         this.hasTls = hasTls;
     }
 
     /// Credentials that negotiate as the given ones do, and set up each connection.
-    static ServerCredentials around(
-            ServerCredentials credentials, ExportCall.Door door, GrpcLoops loops, boolean hasTls) {
+    static ServerCredentials around(ServerCredentials credentials, ExportCall.Door door, boolean hasTls) {
         ServerFactory negotiators = InternalNettyServerCredentials.toNegotiator(credentials);
         return InternalNettyServerCredentials.create((ServerFactory) executors -> {
             ProtocolNegotiator negotiator = negotiators.newNegotiator(executors);
             return new ProtocolNegotiator() {
                 @Override
                 public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
-                    return new GrpcConnection(http2, negotiator.newHandler(http2), door, loops, hasTls);
+                    return new GrpcConnection(http2, negotiator.newHandler(http2), door, hasTls);
                 }
 
                 @Override
@@ -76,7 +72,9 @@ final class GrpcConnection extends ChannelInboundHandlerAdapter {
         context.channel().closeFuture().addListener(_ -> counted.close());
         ExportStreams.addTo(http2, door, counted);
         context.pipeline().addAfter(context.name(), null, negotiation);
-        loops.add(context.channel(), http2, hasTls ? null : SharedReads.addBehind(context, http2));
+        if (!hasTls) {
+            SharedReads.addBehind(context, http2);
+        }
     }
 
     /// gRPC begins the negotiation with an event, whose attributes become those of the calls.

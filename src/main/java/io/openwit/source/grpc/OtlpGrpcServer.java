@@ -12,8 +12,6 @@ import io.openwit.gateway.Gateway;
 import io.openwit.model.GrpcMethod;
 import io.openwit.model.Signal;
 import io.openwit.source.BodyReader;
-import io.openwit.source.ConnectionLimit;
-import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -44,11 +42,6 @@ public final class OtlpGrpcServer implements AutoCloseable {
     /// A byte that arrives holds up to two bytes of the connection's buffers, as measured.
     private static final int BUFFERS_PER_BYTE = 2;
 
-    private static final int MAX_CONNECTIONS = 8192;
-
-    /// How long a connection may be idle while the door has its maximum of connections.
-    private static final long CROWDED_IDLE_NANOS = 2_000_000_000L;
-
     private static final int MAX_CALLS_PER_CONNECTION = 256;
     private static final int MAX_HEADER_BYTES = 8 << 10;
     private static final int HANDSHAKE_SECONDS = 20;
@@ -77,17 +70,10 @@ public final class OtlpGrpcServer implements AutoCloseable {
     private static final int MAX_CLOSE_SECONDS = 5;
 
     private final GrpcConfig config;
-    private final GrpcLoops loops;
+    private final GrpcLoops loops = new GrpcLoops();
     private final Server server;
     private final BulkService bulk;
     private final HealthService health;
-
-    /// The limits that tests lower.
-    ///
-    /// @param patienceNanos as in [ExportCall.Door]
-    record Limits(long patienceNanos, int connections, long crowdedIdleNanos) {
-        static final Limits USUAL = new Limits(Reception.MAX_NANOS, MAX_CONNECTIONS, CROWDED_IDLE_NANOS);
-    }
 
     /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
     /// @param others further services on the same port, with their own interceptors; `maxMessageBytes` limits their
@@ -98,28 +84,26 @@ public final class OtlpGrpcServer implements AutoCloseable {
             Telemetry telemetry,
             Executor virtualThreads,
             List<ServerServiceDefinition> others) {
-        this(config, gateway, telemetry, virtualThreads, others, Limits.USUAL);
+        this(config, gateway, telemetry, virtualThreads, others, Reception.MAX_NANOS);
     }
 
+    /// @param patienceNanos as in [ExportCall.Door]
     OtlpGrpcServer(
             GrpcConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
-            List<ServerServiceDefinition> others, Limits limits) {
+            List<ServerServiceDefinition> others, long patienceNanos) {
         this.config = config;
-        loops = new GrpcLoops(
-                new ConnectionLimit(SOURCE, limits.connections, Alarm.GRPC_CONNECTIONS_FULL, telemetry),
-                limits.crowdedIdleNanos);
         ExportCall.Door exports = new ExportCall.Door(
                 gateway,
                 new BodyReader(config.maxMessageBytes()),
                 new Failures(SOURCE, telemetry.metrics()),
                 virtualThreads,
-                limits.patienceNanos);
+                patienceNanos);
         ServerCredentials credentials = config.tls()
                 .map(tls -> tls.forGrpc(SOURCE, telemetry.audit()))
                 .orElseGet(InsecureServerCredentials::create);
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                 new InetSocketAddress(config.bind(), config.port()),
-                GrpcConnection.around(credentials, exports, loops, config.tls().isPresent()))
+                GrpcConnection.around(credentials, exports, config.tls().isPresent()))
                 .executor(virtualThreads)
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)

@@ -39,29 +39,19 @@ final class SharedReads extends ChannelInboundHandlerAdapter {
         }
     };
 
-    private int keptBytes;
-
     private SharedReads() {}
 
     /// @param first the first handler of the connection
-    static SharedReads addBehind(ChannelHandlerContext first, ByteToMessageDecoder http2) {
+    static void addBehind(ChannelHandlerContext first, ByteToMessageDecoder http2) {
         first.channel().config().setRecvByteBufAllocator(new Reads());
-        SharedReads reads = new SharedReads();
-        first.pipeline().addAfter(first.name(), null, reads);
+        first.pipeline().addAfter(first.name(), null, new SharedReads());
         http2.setCumulator(SharedReads::cumulate);
-        return reads;
-    }
-
-    /// The size of the part that the decoder has kept of the last read.
-    int keptBytes() {
-        return keptBytes;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object read) {
         context.fireChannelRead(read);
-        keptBytes = ((ByteBuf) read).readableBytes();
-        if (keptBytes > 0) {
+        if (((ByteBuf) read).isReadable()) {
             context.fireChannelRead(Unpooled.EMPTY_BUFFER);
         }
     }

@@ -14,8 +14,6 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.openwit.gateway.access.Peer;
 import io.openwit.gateway.limits.CountedConnection;
-import io.openwit.source.LeftoverLimit;
-import io.openwit.source.Leftovers;
 import io.openwit.tls.NettyTls;
 import io.openwit.tls.ServerTls;
 import java.io.IOException;
@@ -31,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A client that speaks HTTP/2 begins with `PRI`, with or without TLS. Requests to upgrade from HTTP/1.1 are ignored:
 /// RFC 9113 has removed them, and such a client goes on with HTTP/1.1.
-final class ClientConnection extends ChannelInboundHandlerAdapter implements LeftoverLimit.Holder {
+final class ClientConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = Logger.getLogger(ClientConnection.class.getName());
     private static final ByteBuf HTTP2_START = Unpooled.wrappedBuffer("PRI * HTTP/2".getBytes(US_ASCII));
 
@@ -75,8 +73,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Lef
         channel.pipeline().addLast(new Choice());
     }
 
-    @Override
-    public SocketChannel channel() {
+    SocketChannel channel() {
         return channel;
     }
 
@@ -122,9 +119,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Lef
         }
     }
 
-    @Override
     @SuppressWarnings("FutureReturnValueIgnored") // the socket is released in any case
-    public void close() {
+    void close() {
         channel.close();
     }
 

@@ -6,7 +6,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
 import io.openwit.model.Clocks;
-import io.openwit.source.LeftoverLimit;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;

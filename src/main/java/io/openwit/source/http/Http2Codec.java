@@ -13,7 +13,6 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.openwit.source.Leftovers;
 
 /// Netty's codec of HTTP/2 with the limits of the door.
 final class Http2Codec extends Http2ConnectionHandler {

@@ -17,9 +17,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.openwit.gateway.Gateway;
 import io.openwit.model.Clocks;
-import io.openwit.source.ConnectionLimit;
-import io.openwit.source.LeftoverLimit;
-import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.NettyTls;
 import java.io.IOException;
@@ -68,7 +65,7 @@ public final class OtlpHttpServer implements AutoCloseable {
         this.clocks = clocks;
         this.virtualThreads = virtualThreads;
         exports = new HttpExportHandler(config, gateway, telemetry, virtualThreads);
-        limit = new ConnectionLimit(HttpExportHandler.SOURCE, maxConnections, Alarm.HTTP_CONNECTIONS_FULL, telemetry);
+        limit = new ConnectionLimit(maxConnections, telemetry.alarms());
     }
 
     /// Opens the door.
@@ -103,7 +100,7 @@ public final class OtlpHttpServer implements AutoCloseable {
     private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
         Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
-            LeftoverLimit leftovers = new LeftoverLimit(HttpExportHandler.SOURCE, group.executorCount());
+            LeftoverLimit leftovers = new LeftoverLimit(LeftoverLimit.DOOR_BYTES / group.executorCount());
             ConnectionLoop loop = new ConnectionLoop(config, exports, clocks, limit::isReached, leftovers);
             loop.checkOn(executor);
             byLoop.put(executor, loop);

@@ -16,7 +16,6 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.source.DoorFixture;
-import io.openwit.source.grpc.OtlpGrpcServer.Limits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -53,7 +52,7 @@ class ExportFramesTest {
             behind.telemetry,
             work -> slowWork.execute(work),
             List.of(),
-            new Limits(PATIENCE_NANOS, Limits.USUAL.connections(), Limits.USUAL.crowdedIdleNanos()));
+            PATIENCE_NANOS);
     private FrameClient client;
 
     @BeforeEach
@@ -323,7 +322,7 @@ class ExportFramesTest {
         return client.end(stream);
     }
 
-    static Http2Headers headers() {
+    private static Http2Headers headers() {
         return new DefaultHttp2Headers(false)
                 .method("POST")
                 .scheme("http")

@@ -1,7 +1,6 @@
 package io.openwit.source.grpc;
 
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
-import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
 import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
 import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
@@ -36,7 +35,6 @@ final class FrameClient implements AutoCloseable {
     private int lastStream = -1;
     private int dataBytes;
     private int firstHeaderByte;
-    private boolean hasGoAway;
 
     FrameClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
@@ -119,23 +117,12 @@ final class FrameClient implements AutoCloseable {
         return ends.containsKey(stream);
     }
 
-    boolean hasGoAway() {
-        return hasGoAway;
-    }
-
-    void awaitGoAway() throws IOException, Http2Exception {
-        while (!hasGoAway) {
-            read();
-        }
-    }
-
     private byte read() throws IOException, Http2Exception {
         int lengthAndType = in.readInt();
         in.readByte();
         int stream = in.readInt();
         byte[] payload = in.readNBytes(lengthAndType >>> 8);
         byte type = (byte) lengthAndType;
-        hasGoAway |= type == GO_AWAY;
         if (type == DATA) {
             dataBytes += payload.length;
         } else if (type == RST_STREAM) {

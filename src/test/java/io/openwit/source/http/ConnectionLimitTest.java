@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.source.DoorFixture;
-import io.openwit.source.LeftoverLimit;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.openwit.source;
+package io.openwit.source.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -9,14 +9,14 @@ import io.netty.handler.codec.ByteToMessageDecoder.Cumulator;
 /// Lets the decoders of TLS and HTTP/2 keep an incomplete record or frame in a buffer of its own size. Netty's buffer
 /// grows to four times that size, and a client that stalls would hold it. Each connection has one, which only its event
 /// loop uses.
-public final class Leftovers implements Cumulator {
+final class Leftovers implements Cumulator {
     /// The decoder gets this as its input when the reads of a round are done.
-    public static final ByteBuf SHRINK = Unpooled.EMPTY_BUFFER;
+    static final ByteBuf SHRINK = Unpooled.EMPTY_BUFFER;
 
     private int shrunkBytes;
 
     /// The bytes that the decoders have kept at [#SHRINK] since the last call.
-    public int takeCount() {
+    int takeCount() {
         int bytes = shrunkBytes;
         shrunkBytes = 0;
         return bytes;
