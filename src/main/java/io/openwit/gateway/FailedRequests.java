@@ -27,7 +27,7 @@ final class FailedRequests {
     /// to get *Unavailable*.
     static final int MAX_KEPT_BYTES = 16 << 20;
 
-    /// So many bytes at each end of a request tell it from others, because they have the times of its rows.
+    /// Bytes at each end of a request that are checksummed. They contain times of rows, so they differ among requests.
     private static final int CHECKED_BYTES = 16 << 10;
 
     private final Rejects rejects;

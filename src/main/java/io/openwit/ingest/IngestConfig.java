@@ -2,7 +2,7 @@ package io.openwit.ingest;
 
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
-import io.openwit.wal.Tail;
+import io.openwit.wal.TailCache;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -38,10 +38,10 @@ public record IngestConfig(
         long maxQueueBytes,
         long tailBytes) {
     /// The most memory that the tail of the WAL can use well.
-    public static final long MAX_TAIL_BYTES = Tail.MAX_BYTES;
+    public static final long MAX_TAIL_BYTES = TailCache.MAX_BYTES;
 
     /// The tail uses its memory in pieces of this size.
-    public static final long TAIL_STEP_BYTES = Tail.CHUNK_BYTES;
+    public static final long TAIL_STEP_BYTES = TailCache.CHUNK_BYTES;
 
     public IngestConfig {
         dedupOfTenant = Map.copyOf(dedupOfTenant);

@@ -127,7 +127,7 @@ public final class Metrics {
     public final Counter walRowsReadBytes = counter(
             "openwit_wal_rows_read_bytes_total", "bytes",
             "Bytes of rows that followers have read from the short-term WAL",
-            new Label("from", "`tail` for the latest batches, which are in memory, or `file`"));
+            new Label("from", "`tail_cache` for the latest batches, which are in memory, or `file`"));
     public final Counter archiveBytesWritten = counter(
             "openwit_archive_bytes_written_total", "bytes",
             "Bytes written to the archive");
@@ -265,7 +265,8 @@ public final class Metrics {
             "Memory that the plan of the process gives to each of its parts",
             new Label(
                     "part",
-                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup`, `aot` or `tail`"));
+                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup`, `aot`"
+                            + " or `tail_cache`"));
 
     public final Counter auditEvents = counter(
             "openwit_audit_events_total", "events",

@@ -134,8 +134,8 @@ public final class Frame {
         return GroupReader.copyOf(lentRows());
     }
 
-    /// Like [#rows], but in the follower's read buffer or in the [Tail]: valid until the follower is used again, or
-    /// longer after [Follower#leaveRows]. Other followers may share the bytes, so the caller must not change them.
+    /// Like [#rows], but in the follower's read buffer or in the [TailCache]: valid until the follower is used again,
+    /// or longer after [Follower#leaveRows]. Other followers may share the bytes, so the caller must not change them.
     public ByteBuffer lentRows() throws IOException {
         return cursor.rows(segment, head);
     }

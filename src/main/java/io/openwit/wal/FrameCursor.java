@@ -22,7 +22,7 @@ final class FrameCursor implements Closeable {
     private final boolean withRows;
     private final long bornAt;
     private final Copies copies;
-    private final Tail.Loan loan;
+    private final TailCache.Loan loan;
 
     /// All frames before this position have been delivered or skipped.
     private volatile long position;

@@ -71,7 +71,7 @@ final class NextGroup {
     /// Begins a group of these batches.
     ///
     /// @param first position of the group
-    /// @param memory for the whole group, if it enters the [Tail]
+    /// @param memory for the whole group, if it enters the [TailCache]
     void layOut(long first, WalClock.Stamp newStamp, List<Wal.Entry> entries, @Nullable ByteBuffer memory) {
         begin(first, newStamp, memory);
         entries.forEach(this::add);

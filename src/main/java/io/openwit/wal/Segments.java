@@ -11,14 +11,14 @@ final class Segments {
     private final WalConfig config;
     private final Disk disk;
     private final Quarantine quarantine;
-    private final Tail tail;
+    private final TailCache tail;
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
     private volatile long durable;
 
     /// Heads files before this position were deleted on purpose.
     private volatile long headsDroppedTo;
 
-    Segments(WalConfig config, Disk disk, Quarantine quarantine, Tail tail) {
+    Segments(WalConfig config, Disk disk, Quarantine quarantine, TailCache tail) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
@@ -37,7 +37,7 @@ final class Segments {
         return quarantine;
     }
 
-    Tail tail() {
+    TailCache tail() {
         return tail;
     }
 

@@ -102,7 +102,7 @@ public final class Wal implements AutoCloseable {
             LongSupplier epochFloor,
             Closeable lock)
             throws IOException {
-        Tail tail = new Tail(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
+        TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
         Segments segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry), tail);
         Spares spares = new Spares(disk, config, telemetry);
         Recovery.Found found = new Recovery(disk, config, segments.quarantine(), telemetry).run();

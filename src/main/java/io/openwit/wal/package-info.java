@@ -6,7 +6,7 @@
 /// - format: [SegmentHeader], [GroupHeader], [FrameHead], [HeadsParts], [PositionFile]
 /// - reading a file: [GroupReader], [FrameWalk]
 /// - writing: [GroupWriter], [NextGroup], [SegmentWriter], and [HeadsFile] for the heads of a closed segment
-/// - what an open WAL shares: [Segments], [Tail], [Room], [Spares], [WalClock]
+/// - what an open WAL shares: [Segments], [TailCache], [Room], [Spares], [WalClock]
 /// - on top: [Recovery], [Followers], [Keeper], and [Wal], which puts all of them together
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.

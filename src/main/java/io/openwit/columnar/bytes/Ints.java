@@ -41,7 +41,7 @@ public final class Ints {
 
     /// The distance at which the first value recurs, if all other values recur at that distance too; otherwise 0.
     ///
-    /// @param most largest distance that is tried, beside a quarter of the size
+    /// @param most largest distance that is tried; a distance above a quarter of the size is never tried
     public int period(int most) {
         for (int distance = 1; distance <= Math.min(most, size / 4); distance++) {
             if (array[distance] == array[0]) {

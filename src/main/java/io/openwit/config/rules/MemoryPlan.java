@@ -33,7 +33,7 @@ public record MemoryPlan(
     private static final long AOT_BYTES = 44 * MIB;
 
     private static final String AOT = "aot";
-    private static final String TAIL = "tail";
+    private static final String TAIL = "tail_cache";
 
     /// Buffers for files and connections, besides the messages that gRPC collects. HTTP connections that stall take
     /// up to a third of this.
@@ -99,7 +99,7 @@ public record MemoryPlan(
         if (sum(parts) + AOT_BYTES <= ceiling + raised) {
             parts.put(AOT, AOT_BYTES);
         }
-        // The tail of the WAL only saves time too, and gets what is left.
+        // The tail cache of the WAL only saves time too, and gets what is left.
         long tail = Math.min(IngestConfig.MAX_TAIL_BYTES, ceiling + raised - sum(parts));
         if (role.hasIngest() && tail >= IngestConfig.TAIL_STEP_BYTES) {
             parts.put(TAIL, tail - tail % IngestConfig.TAIL_STEP_BYTES);

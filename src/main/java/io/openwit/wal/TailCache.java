@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 /// The latest groups of the WAL in memory, with the same bytes as in their segments. The writer lays a group out here
 /// and writes it from here, and followers that keep up read it here without a copy.
 ///
-/// The tail is only a cache. A follower reads no further than the durable end, verifies the same checksums as in a
-/// file, and reads from the file what the tail lacks.
+/// A follower reads no further than the durable end, verifies the same checksums as in a file, and reads from the file
+/// what this cache lacks.
 ///
 /// The memory consists of *chunks*. Each mirrors a run of whole groups of one segment, and only grows at its end. A
 /// chunk begins with a large group, so a WAL with small groups allocates none. At the limit, the writer reuses the
 /// oldest chunk that no [Loan] holds. If loans hold all chunks, groups bypass the tail: the writer never waits.
 ///
 /// Thread-safe: the monitor guards the list of chunks and their borrowers.
-public final class Tail {
+public final class TailCache {
     /// Bytes of a chunk, unless segments are smaller. A larger group bypasses the tail.
     public static final int CHUNK_BYTES = 4 << 20;
 
@@ -66,8 +66,8 @@ public final class Tail {
     }
 
     /// @param maxBytes rounded down to whole chunks; with 0 every group bypasses the tail
-    Tail(long maxBytes, long segmentBytes, Metrics metrics) {
-        readHere = metrics.walRowsReadBytes.labelValues("tail");
+    TailCache(long maxBytes, long segmentBytes, Metrics metrics) {
+        readHere = metrics.walRowsReadBytes.labelValues("tail_cache");
         readFromFiles = metrics.walRowsReadBytes.labelValues("file");
         chunkBytes = (int) Math.min(CHUNK_BYTES, segmentBytes);
         maxChunks = maxBytes / chunkBytes;
@@ -132,7 +132,7 @@ public final class Tail {
         }
 
         private @Nullable Chunk exchange(long segment, long offset, int length) {
-            synchronized (Tail.this) {
+            synchronized (TailCache.this) {
                 returnCurrent();
                 for (Chunk chunk : chunks) {
                     if (chunk.holds(segment, offset, length)) {
@@ -167,7 +167,7 @@ public final class Tail {
 
         void returnKept() {
             if (!kept.isEmpty()) {
-                synchronized (Tail.this) {
+                synchronized (TailCache.this) {
                     kept.forEach(chunk -> chunk.borrowers--);
                 }
                 kept.clear();

@@ -28,9 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The tail has two chunks, and a segment is a little larger than a chunk.
-class TailTest {
+class TailCacheTest {
     private static final long SEGMENT_BYTES = 5 << 20;
-    private static final long TAIL_BYTES = 2L * Tail.CHUNK_BYTES;
+    private static final long TAIL_BYTES = 2L * TailCache.CHUNK_BYTES;
 
     /// Four such groups fill a chunk.
     private static final int LARGE = 1_000_001;
@@ -67,7 +67,7 @@ class TailTest {
         assertThat(segment).isEqualTo(3);
         assertThat(disk.bytesRead() - before).isEqualTo(segment * SegmentHeader.BLOCK_BYTES);
         assertThat(readFrom("file")).isZero();
-        assertThat(readFrom("tail")).isEqualTo(12L * (LARGE + 9_003));
+        assertThat(readFrom("tail_cache")).isEqualTo(12L * (LARGE + 9_003));
     }
 
     @Test
@@ -104,10 +104,10 @@ class TailTest {
     void smallGroupsAndGroupsLargerThanAChunkBypassTheTail() throws IOException {
         Follower follower = open(TAIL_BYTES);
 
-        expect(follower, write(Tail.CHUNK_BYTES / Tail.LARGE_GROUP_SHARE / 2));
-        expect(follower, write(Tail.CHUNK_BYTES));
+        expect(follower, write(TailCache.CHUNK_BYTES / TailCache.LARGE_GROUP_SHARE / 2));
+        expect(follower, write(TailCache.CHUNK_BYTES));
 
-        assertThat(readFrom("tail")).isZero();
+        assertThat(readFrom("tail_cache")).isZero();
     }
 
     @Test
@@ -123,7 +123,7 @@ class TailTest {
 
     @Test
     void groupsBypassTheTailWhileRowsAreLeftInAllChunks() throws IOException {
-        Follower follower = open(Tail.CHUNK_BYTES);
+        Follower follower = open(TailCache.CHUNK_BYTES);
         List<Batch> first = write(LARGE);
         ByteBuffer left = expect(follower, first).lentRows();
         follower.leaveRows();
@@ -132,11 +132,11 @@ class TailTest {
             expect(follower, write(LARGE));
         }
         assertThat(left).isEqualTo(first.getFirst().rows());
-        assertThat(readFrom("tail")).isEqualTo(4L * LARGE);
+        assertThat(readFrom("tail_cache")).isEqualTo(4L * LARGE);
 
         follower.returnRows();
         expect(follower, write(LARGE));
-        assertThat(readFrom("tail")).isEqualTo(5L * LARGE);
+        assertThat(readFrom("tail_cache")).isEqualTo(5L * LARGE);
     }
 
     @Test
