@@ -30,7 +30,7 @@ public record MemoryPlan(
     private static final long JVM_BYTES = 150 * MIB;
 
     /// What a JVM with the AOT cache takes more: it reads all classes of the cache, and not only those that it uses.
-    private static final long AOT_BYTES = 44 * MIB;
+    private static final long AOT_BYTES = 50 * MIB;
 
     private static final String AOT = "aot";
     private static final String TAIL = "tail_cache";

@@ -56,7 +56,7 @@ class MemoryPlanTest {
                 .isZero();
         assertThat(plan(List.of("deployment.role=storage")).tailBytes()).isZero();
         assertThat(List.of(plan(List.of()), plan(INGEST), plan(List.of("handoff.flight.endpoint=grpc://storage:9401"))))
-                .allMatch(plan -> plan.tailBytes() >= 16 * MIB && plan.fits());
+                .allMatch(plan -> plan.tailBytes() >= 12 * MIB && plan.fits());
     }
 
     @Test
