@@ -23,14 +23,22 @@ final class GrpcLoops implements AutoCloseable {
 
     private static final int MAX_CLOSE_MILLIS = 5_000;
 
-    private final MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
-            Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
-            new DefaultThreadFactory("otlp-grpc", true),
-            Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    /// Accepts connections. A busy loop would accept only 16 in each of its rounds, and a storm of clients would wait.
+    private final MultiThreadIoEventLoopGroup acceptor = loops(1, "otlp-grpc-accept");
+
+    private final MultiThreadIoEventLoopGroup group =
+            loops(Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()), "otlp-grpc");
+
+    private static MultiThreadIoEventLoopGroup loops(int count, String name) {
+        return new MultiThreadIoEventLoopGroup(
+                count,
+                new DefaultThreadFactory(name, true),
+                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    }
 
     /// Lets the server run on these loops.
     void serve(NettyServerBuilder server) {
-        server.bossEventLoopGroup(group)
+        server.bossEventLoopGroup(acceptor)
                 .workerEventLoopGroup(group)
                 .channelType(Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
     }
@@ -39,6 +47,7 @@ final class GrpcLoops implements AutoCloseable {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // the server has closed its connections
     public void close() {
+        acceptor.shutdownGracefully(0, MAX_CLOSE_MILLIS, MILLISECONDS);
         group.shutdownGracefully(QUIET_MILLIS, MAX_CLOSE_MILLIS, MILLISECONDS);
     }
 }

@@ -48,6 +48,10 @@ public final class OtlpHttpServer implements AutoCloseable {
     private final HttpExportHandler exports;
     private final ConnectionLimit limit;
     private volatile @Nullable EventLoopGroup loops;
+
+    /// Accepts connections. A busy loop would accept only 16 in each of its rounds, and a storm of clients would wait.
+    private volatile @Nullable EventLoopGroup acceptor;
+
     private volatile @Nullable Channel listening;
 
     /// @param virtualThreads runs what is too slow for an event loop: dry runs, the decompression of large bodies, and
@@ -77,8 +81,10 @@ public final class OtlpHttpServer implements AutoCloseable {
                 new DefaultThreadFactory("otlp-http", true),
                 NioIoHandler.newFactory());
         loops = group;
+        acceptor = new MultiThreadIoEventLoopGroup(
+                1, new DefaultThreadFactory("otlp-http-accept", true), NioIoHandler.newFactory());
         ChannelFuture bind = new ServerBootstrap()
-                .group(group)
+                .group(acceptor, group)
                 .channel(NioServerSocketChannel.class)
                 // After an outage all clients connect at once. A short queue would overflow, and the kernel would reset
                 // some of the connections later.
@@ -143,7 +149,16 @@ public final class OtlpHttpServer implements AutoCloseable {
     /// Cuts off all requests in flight.
     @Override
     public void close() {
-        EventLoopGroup group = loops;
+        Channel socket = listening;
+        if (socket != null && socket.isOpen()) {
+            socket.close().awaitUninterruptibly(MAX_CLOSE_SECONDS, SECONDS);
+        }
+        // The acceptor ends last, because it counts the connections that close.
+        stop(loops);
+        stop(acceptor);
+    }
+
+    private static void stop(@Nullable EventLoopGroup group) {
         if (group != null) {
             group.shutdownGracefully(0, MAX_CLOSE_SECONDS, SECONDS).awaitUninterruptibly(MAX_CLOSE_SECONDS, SECONDS);
         }

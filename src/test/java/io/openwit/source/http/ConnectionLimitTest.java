@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.model.Clocks;
 import io.openwit.source.DoorFixture;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimitTest {
@@ -57,15 +59,55 @@ class ConnectionLimitTest {
         }
     }
 
+    @Test
+    void connectionsAreAcceptedWhileEveryLoopIsBusy() throws Exception {
+        int connections = 64;
+        CompletableFuture<Long> time = new CompletableFuture<>();
+        List<Socket> sockets = new ArrayList<>();
+        try (DoorFixture door = new DoorFixture();
+                OtlpHttpServer server = server(door, connections, new HeldClocks(time))) {
+            try {
+                while (sockets.size() < connections) {
+                    sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+                }
+
+                await().atMost(Duration.ofMinutes(1)).until(
+                        () -> door.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
+            } finally {
+                time.complete(0L);
+                for (Socket socket : sockets) {
+                    socket.close();
+                }
+            }
+        }
+    }
+
+    /// Blocks each event loop at its first connection, until the time is known.
+    private record HeldClocks(CompletableFuture<Long> time) implements Clocks {
+        @Override
+        public long wallNanos() {
+            return 0;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return time.join();
+        }
+    }
+
     private static OtlpHttpServer serverOfTwo(DoorFixture door) throws IOException {
         return server(door, 2);
     }
 
     private static OtlpHttpServer server(DoorFixture door, int maxConnections) throws IOException {
+        return server(door, maxConnections, door.clocks);
+    }
+
+    private static OtlpHttpServer server(DoorFixture door, int maxConnections, Clocks clocks) throws IOException {
         Duration never = Duration.ofMinutes(5);
         OtlpHttpServer server = new OtlpHttpServer(
                 new HttpConfig("127.0.0.1", 0, 10, never, never, 1 << 20, List.of()),
-                door.gateway, door.telemetry, door.clocks, door.virtualThreads, maxConnections);
+                door.gateway, door.telemetry, clocks, door.virtualThreads, maxConnections);
         server.start();
         return server;
     }
