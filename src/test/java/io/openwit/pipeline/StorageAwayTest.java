@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
+import io.openwit.ingest.IngestConfig;
 import io.openwit.load.LoadOptions;
 import io.openwit.load.LoadRun;
 import io.openwit.model.Signal;
@@ -22,6 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 class StorageAwayTest {
     /// Rows after which the node's buffers have their full size. They are sent before the kill, and again after it.
     private static final int SETTLING_ROWS = Effort.of(25_000, 100_000);
+
+    /// Bytes after which the tail cache of the WAL has its full size, although some groups bypass it.
+    private static final long SETTLING_WAL_BYTES = 2 * IngestConfig.MAX_TAIL_BYTES;
 
     /// Rows between the two measurements of memory.
     private static final int BACKLOG_ROWS = Effort.faults(150_000, 750_000);
@@ -65,6 +69,7 @@ class StorageAwayTest {
                     .rowsPerRequest(500)
                     .connections(Effort.of(4, 16)));
             acknowledge(load, SETTLING_ROWS);
+            await().atMost(LIMIT).until(() -> node.metric("openwit_wal_bytes_written_total") >= SETTLING_WAL_BYTES);
             storage.kill();
             Memory early = memoryAfter(SETTLING_ROWS, load, node);
             Memory late = memoryAfter(BACKLOG_ROWS, load, node);
