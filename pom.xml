@@ -46,8 +46,10 @@
     <test.minutes>12</test.minutes>
 
     <arrow.version>19.0.0</arrow.version>
+    <aws.version>2.59.7</aws.version>
     <errorprone.version>2.52.0</errorprone.version>
     <hadoop.version>3.5.0</hadoop.version>
+    <iceberg.version>1.12.0</iceberg.version>
     <jmh.version>1.37</jmh.version>
     <jetty.version>12.1.14</jetty.version>
     <kafka.version>4.4.0</kafka.version>
@@ -75,6 +77,10 @@
       <dependency>
         <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-bom</artifactId>
         <version>${opentelemetry.version}</version><type>pom</type><scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId>
+        <version>${aws.version}</version><type>pom</type><scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId><artifactId>junit-bom</artifactId>
@@ -176,6 +182,29 @@
       <classifier>linux_amd64</classifier>
     </dependency>
 
+    <!-- The lake: Iceberg tables in a bucket, without Hadoop. The SDK sends with the JDK's HTTP client alone. -->
+    <dependency>
+      <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId><version>${iceberg.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId>
+      <exclusions>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <!-- Credentials from a web identity token, as Kubernetes on AWS provides them. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><scope>runtime</scope>
+      <exclusions>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId></dependency>
+
     <!-- Command line and configuration -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
     <dependency>
@@ -260,6 +289,8 @@
             <junit.jupiter.execution.timeout.default>${test.minutes} m</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
           </systemPropertyVariables>
+          <!-- No test may ask the metadata service of a cloud for keys or a region. -->
+          <environmentVariables><AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED></environmentVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
@@ -451,6 +482,15 @@
           <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId>
           <version>${hadoop.version}</version><scope>test</scope>
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <!-- A REST catalog: the servlet of Iceberg's own tests. -->
+        <dependency>
+          <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId>
+          <version>${iceberg.version}</version><classifier>tests</classifier><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.eclipse.jetty.ee10</groupId><artifactId>jetty-ee10-servlet</artifactId>
+          <version>${jetty.version}</version><scope>test</scope>
         </dependency>
         <dependency>
           <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId>

@@ -406,6 +406,30 @@ storage_node:
     # rows that one query may return
     max_rows: 1000000
 
+object_store:
+  # address of a store with the API of S3, such as http://127.0.0.1:8333; by default that of AWS
+  endpoint: ""
+  # region of the buckets; by default us-east-1 with an endpoint, and otherwise as the AWS SDK finds it
+  region: ""
+  # whether requests name the bucket in their path and not in their host, as most stores outside AWS need
+  path_style: false
+  # file with the profile [default] in AWS's format for credentials; read again when it changes; by default the usual
+  # sources of the AWS SDK, such as its variables or the role of the pod
+  credentials_file: ""
+
+lake:
+  # s3://BUCKET/PATH or file:///PATH; with it, storage keeps its rows in Iceberg tables there, and not on its own disk
+  warehouse: ""
+  # namespace of the tables logs, traces and metrics
+  namespace: openwit
+  # seconds between two commits to a table; other engines see rows only after their commit
+  commit_seconds: 60
+  catalog:
+    # address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes
+    uri: ""
+    # settings of Iceberg's REST client, such as warehouse, credential or token; their values are never shown
+    properties: {}
+
 control_plane:
   monitoring:
     # seconds between two checks of the nodes' load by the control plane

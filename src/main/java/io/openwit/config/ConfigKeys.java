@@ -5,7 +5,9 @@ import static io.openwit.config.RuleTypes.NEW_KEY;
 import static io.openwit.config.ValueType.BOOLEAN;
 import static io.openwit.config.ValueType.DURATION_TEXT;
 import static io.openwit.config.ValueType.HOST_PORT;
+import static io.openwit.config.ValueType.HTTP_URL;
 import static io.openwit.config.ValueType.NODE_ID;
+import static io.openwit.config.ValueType.OBJECT_URL;
 import static io.openwit.config.ValueType.ORIGIN;
 import static io.openwit.config.ValueType.PATH;
 import static io.openwit.config.ValueType.PORT;
@@ -23,9 +25,11 @@ import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.handoff.HandoffConfig.Compression;
 import io.openwit.model.NodeId;
+import io.openwit.objects.ObjectUrl;
 import io.openwit.otlp.rules.Normalisation.KeyCase;
 import io.openwit.otlp.rules.TenantSchema;
 import io.openwit.source.kafka.KafkaClients;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -423,6 +427,36 @@ public final class ConfigKeys {
             "storage_node.sql.timeout_seconds", integer(1, 86_400), 60, "seconds after which a query is stopped");
     public static final ConfigKey<Integer> STORAGE_SQL_ROWS = key(
             "storage_node.sql.max_rows", integer(1, ANY), 1_000_000, "rows that one query may return");
+
+    public static final ConfigKey<Optional<URI>> OBJECTS_ENDPOINT = key(
+            "object_store.endpoint", optional(HTTP_URL), Optional.empty(),
+            "address of a store with the API of S3, such as http://127.0.0.1:8333; by default that of AWS");
+    public static final ConfigKey<Optional<String>> OBJECTS_REGION = key(
+            "object_store.region", optional(TEXT), Optional.empty(),
+            "region of the buckets; by default us-east-1 with an endpoint, and otherwise as the AWS SDK finds it");
+    public static final ConfigKey<Boolean> OBJECTS_PATH_STYLE = key(
+            "object_store.path_style", BOOLEAN, false,
+            "whether requests name the bucket in their path and not in their host, as most stores outside AWS need");
+    public static final ConfigKey<Optional<Path>> OBJECTS_CREDENTIALS = key(
+            "object_store.credentials_file", optional(PATH), Optional.empty(),
+            "file with the profile [default] in AWS's format for credentials; read again when it changes; by default"
+                    + " the usual sources of the AWS SDK, such as its variables or the role of the pod");
+
+    public static final ConfigKey<Optional<ObjectUrl>> LAKE_WAREHOUSE = key(
+            "lake.warehouse", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, storage keeps its rows in Iceberg tables there, and not on its"
+                    + " own disk");
+    public static final ConfigKey<String> LAKE_NAMESPACE = key(
+            "lake.namespace", TEXT, "openwit", "namespace of the tables logs, traces and metrics");
+    public static final ConfigKey<Integer> LAKE_COMMIT_SECONDS = key(
+            "lake.commit_seconds", integer(1, 1_800), 60,
+            "seconds between two commits to a table; other engines see rows only after their commit");
+    public static final ConfigKey<Optional<URI>> LAKE_CATALOG = key(
+            "lake.catalog.uri", optional(HTTP_URL), Optional.empty(),
+            "address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes");
+    public static final ConfigKey<String> LAKE_CATALOG_PROPERTIES = key(
+            "lake.catalog.properties.<name>", secret(TEXT), "",
+            "settings of Iceberg's REST client, such as warehouse, credential or token; their values are never shown");
 
     public static final ConfigKey<HostPort> CONTROL_ENDPOINT = unused(
             "control_plane.grpc_endpoint", HOST_PORT, new HostPort("127.0.0.1", 7019),

@@ -5,7 +5,9 @@ import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Items;
 import io.openwit.config.YamlValue.Text;
 import io.openwit.model.NodeId;
+import io.openwit.objects.ObjectUrl;
 import java.math.BigDecimal;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +48,17 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
             NodeId::value);
 
     static final ValueType<Path> PATH = ofText("a path", Path::of, Path::toString);
+
+    static final ValueType<ObjectUrl> OBJECT_URL =
+            ofText("s3://BUCKET/PATH or file:///PATH", ObjectUrl::parse, ObjectUrl::toString);
+
+    static final ValueType<URI> HTTP_URL = ofText("http://HOST:PORT or https://HOST, without a password", text -> {
+        URI url = URI.create(text);
+        if (!text.matches("https?://.*") || url.getHost() == null || url.getUserInfo() != null) {
+            throw new IllegalArgumentException();
+        }
+        return url;
+    }, URI::toString);
 
     static final ValueType<Integer> PORT = integer(0, 65_535);
 

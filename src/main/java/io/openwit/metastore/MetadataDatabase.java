@@ -263,7 +263,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// The text of a resource with SQL.
-    static String script(String path) {
+    public static String script(String path) {
         try (InputStream in = MetadataDatabase.class.getResourceAsStream(path)) {
             return new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
         } catch (IOException e) {
@@ -272,12 +272,12 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// Statements that return a result.
-    interface Query<T> {
+    public interface Query<T> {
         T run(Connection connection) throws SQLException, StaleNodeException;
     }
 
     /// Statements that return nothing.
-    interface Change {
+    public interface Change {
         void run(Connection connection) throws SQLException, StaleNodeException;
     }
 
@@ -299,7 +299,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// Runs the change in one transaction and returns its result.
-    <T> T changeAndAsk(Query<T> change) throws IOException {
+    public <T> T changeAndAsk(Query<T> change) throws IOException {
         return transaction(change, SILENT_SECONDS);
     }
 

@@ -24,7 +24,7 @@ public final class MetastoreConfigException extends Exception {
     }
 
     /// Whether a node that has run before starts all the same, as it does while Postgres is away.
-    boolean mayBeOutage() {
+    public boolean mayBeOutage() {
         return mayBeOutage;
     }
 }

@@ -28,7 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
-/// The Postgres of an ingest node: an embedded one in the node's directory, or the one that the configuration names.
+/// The Postgres of a node: an embedded one in the node's directory, or the one that the configuration names.
 public final class MetadataComponent {
     private final Wiring wiring;
     private final @Nullable MetadataStart embedded;
@@ -52,7 +52,7 @@ public final class MetadataComponent {
         }
     }
 
-    private static CommandException misconfigured(MetastoreConfigException e) {
+    static CommandException misconfigured(MetastoreConfigException e) {
         String message = String.valueOf(e.getMessage());
         String key = ConfigKeys.POSTGRES.name();
         return CommandException.usage(message.contains(key) ? message : key + ": " + message, e);
@@ -84,6 +84,10 @@ public final class MetadataComponent {
         wiring.stopWatch().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
                 () -> database.calls().abort());
+    }
+
+    MetadataDatabase database() {
+        return database;
     }
 
     /// What the control nodes share.

@@ -6,9 +6,11 @@ import io.openwit.cluster.Drain;
 import io.openwit.cluster.StartEpoch;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.LakeRules;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.handoff.Destination;
+import io.openwit.lake.Lake;
 import io.openwit.model.MemberState;
 import io.openwit.model.TenantId;
 import io.openwit.process.CommandException;
@@ -34,6 +36,7 @@ final class Startup {
     private final AdminComponent admin;
     private final ErasureComponent erasure;
     private final FlowComponent flow;
+    private final ObjectsComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
     private LongSupplier followerLag = () -> 0;
     private Optional<MetadataComponent> postgres = Optional.empty();
@@ -58,6 +61,8 @@ final class Startup {
         erasure = new ErasureComponent(wiring);
         admin = new AdminComponent(wiring, erasure);
         flow = new FlowComponent(wiring, quotas);
+        objects = new ObjectsComponent(wiring);
+        stops.add("objects", objects::stop);
     }
 
     /// Returns when the node is ready.
@@ -156,6 +161,9 @@ final class Startup {
     }
 
     private ClusterComponent storageNode() throws CommandException, IOException, InterruptedException {
+        if (LakeRules.isOn(wiring.config())) {
+            var _ = beginMetadata();
+        }
         ClusterComponent cluster = joinCluster();
         startStorage(Optional.empty()).openSql();
         cluster.refuseSecondNode();
@@ -211,10 +219,18 @@ final class Startup {
 
     /// @param ownToken operators restore batches to the storage of this process with it
     private StorageComponent startStorage(Optional<String> ownToken) throws CommandException, IOException {
-        StorageComponent storage = StorageComponent.start(wiring, credentials.ofSenders(ownToken), erasure);
+        Optional<Lake> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
+        StorageComponent storage = StorageComponent.start(wiring, lake, credentials.ofSenders(ownToken), erasure);
         stops.add("storage", storage::stop);
         admin.show(storage);
         return storage;
+    }
+
+    private Lake startLake() throws CommandException {
+        LakeComponent lake = new LakeComponent(wiring, objects, postgres.orElseThrow());
+        stops.add("lake", lake::stop);
+        lake.start();
+        return lake.lake();
     }
 
     /// @param storage empty if batches go to the configured endpoints

@@ -10,6 +10,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
+import io.openwit.lake.Lake;
 import io.openwit.model.BatchId;
 import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
@@ -56,7 +57,8 @@ final class StorageComponent {
     /// Recovers the data of earlier runs, and opens the Flight door.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
-    static StorageComponent start(Wiring wiring, Optional<Predicate<String>> tokens, ErasureComponent erasure)
+    static StorageComponent start(
+            Wiring wiring, Optional<Lake> lake, Optional<Predicate<String>> tokens, ErasureComponent erasure)
             throws IOException, CommandException {
         HostPort bind = wiring.get(ConfigKeys.STORAGE_BIND);
         StorageConfig config = StorageConfig.of(wiring.directory().resolve("storage"), bind.host(), bind.port())
@@ -71,7 +73,7 @@ final class StorageComponent {
                 .withRetention(retention(wiring))
                 .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
         StorageNode storage = StorageNode.open(
-                new FileDisk(), config, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
+                new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
                 wiring.virtualThreads(), Thread.ofPlatform());
         StorageComponent component = new StorageComponent(wiring, storage);
         erasure.add(storage);

@@ -148,7 +148,7 @@ final class ChunkBuilder {
             case INT32 -> Type.INT32;
             case INT64 -> Type.INT64;
             case DOUBLE -> Type.DOUBLE;
-            case FIXED -> Type.FIXED_LEN_BYTE_ARRAY;
+            case FIXED -> leaf.hasIdLengths() ? Type.BYTE_ARRAY : Type.FIXED_LEN_BYTE_ARRAY;
             case TEXT -> Type.BYTE_ARRAY;
         };
     }
@@ -333,7 +333,15 @@ final class ChunkBuilder {
 
     /// @param from the start, unless a column of ids has just left its dictionary; such a column has no bounds
     private Place appendNumbers(LeafValues next, Place from) {
-        plain.put(next.numbers, from.values() * leaf.width(), (next.count - from.values()) * leaf.width());
+        int width = leaf.width();
+        if (leaf.hasIdLengths()) {
+            for (int i = from.values(); i < next.count; i++) {
+                plain.putInt(width);
+                plain.put(next.numbers, i * width, width);
+            }
+        } else {
+            plain.put(next.numbers, from.values() * width, (next.count - from.values()) * width);
+        }
         pageBounds.add(next.numbers, next.count);
         return next.endOfRow(leaf, from, next.count);
     }
@@ -400,7 +408,7 @@ final class ChunkBuilder {
         for (int i = 0; i < dictionary.size(); i++) {
             int from = dictionary.from(i);
             int length = dictionary.from(i + 1) - from;
-            if (leaf.kind() == Leaf.Kind.TEXT) {
+            if (leaf.kind() == Leaf.Kind.TEXT || leaf.hasIdLengths()) {
                 page.putInt(length);
             }
             page.put(texts, from, length);

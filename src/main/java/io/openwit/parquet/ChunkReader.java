@@ -99,6 +99,9 @@ final class ChunkReader {
                 readTexts(pages.from, count, into);
             }
             case FIXED -> {
+                if (leaf.hasIdLengths()) {
+                    removeLengths(pages.from, count, leaf.width());
+                }
                 if (count < 0 || (long) count * leaf.width() > pages.end - pages.from) {
                     throw new IOException("a page ends in its ids");
                 }
@@ -174,6 +177,9 @@ final class ChunkReader {
             }
             return;
         }
+        if (leaf.hasIdLengths()) {
+            removeLengths(at, count, leaf.width());
+        }
         boolean bits = leaf.kind() == Leaf.Kind.BOOLEAN;
         long bytes = bits ? count + 7L >>> 3 : (long) count * leaf.width();
         if (bytes > pages.end - at) {
@@ -187,6 +193,20 @@ final class ChunkReader {
             }
         } else {
             System.arraycopy(pages.page, at, into.numbers, used, (int) bytes);
+        }
+    }
+
+    /// Moves ids together in the page, over the lengths before them.
+    private void removeLengths(int from, int count, int width) throws IOException {
+        int stride = Integer.BYTES + width;
+        if ((long) count * stride > pages.end - from) {
+            throw new IOException("a page ends in its ids");
+        }
+        for (int i = 0; i < count; i++) {
+            if (LittleEndian.getInt(pages.page, from + i * stride) != width) {
+                throw new IOException("an id does not have " + width + " bytes");
+            }
+            System.arraycopy(pages.page, from + i * stride + Integer.BYTES, pages.page, from + i * width, width);
         }
     }
 

@@ -8,12 +8,30 @@ import org.apache.arrow.vector.types.pojo.Field;
 ///
 /// @param number place among the file's columns, from 0
 /// @param path names in the file's schema, such as `attributes`, `key_value`, `key`
-/// @param fields the same column in sealed rows, from the top: a map, its entries, and their key; empty for `batch_id`
+/// @param fields the same column in sealed rows, from the top: a map, its entries, and their key; empty for
+///     another content
 /// @param width bytes of a value; 0 for texts, 1 for booleans
 /// @param maxDefinition definition level of a value that is not null
 /// @param maxRepetition number of lists and maps around a value
+/// @param isOfLake whether its file has the layout of the lake
 record Leaf(
-        int number, List<String> path, List<Field> fields, Kind kind, int width, int maxDefinition, int maxRepetition) {
+        int number,
+        List<String> path,
+        Content content,
+        List<Field> fields,
+        Kind kind,
+        int width,
+        int maxDefinition,
+        int maxRepetition,
+        boolean isOfLake) {
+    /// Where the values come from.
+    enum Content {
+        SEALED,
+        BATCH_ID,
+        EVENT_TIME,
+        BATCH_DAY
+    }
+
     enum Kind {
         BOOLEAN,
         INT32,
@@ -36,9 +54,15 @@ record Leaf(
 
     /// Whether its numbers have no sign.
     boolean isUnsigned() {
-        return !fields.isEmpty()
+        return !isOfLake
+                && !fields.isEmpty()
                 && fields.getLast().getType() instanceof ArrowType.Int number
                 && !number.getIsSigned();
+    }
+
+    /// Whether its values are ids that have their length before them in the file.
+    boolean hasIdLengths() {
+        return isOfLake && kind == Kind.FIXED;
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.openwit.parquet;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
-import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -96,12 +95,12 @@ public final class ParquetFooter {
         return metadata;
     }
 
-    /// Whether [ParquetMerge] can merge the file: it comes from [ParquetWriter], and has the columns of this signal.
+    /// Whether [ParquetMerge] can merge the file: it comes from [ParquetWriter], and has these columns.
     /// The first release wrote files through DuckDB.
-    public boolean isMergeable(Signal signal) {
+    public boolean isMergeable(ParquetSchema schema) {
         return (ParquetWriter.CREATED_BY.equals(content.getCreated_by())
                 || CREATED_WITHOUT_CHECKSUMS.equals(content.getCreated_by()))
-                && ParquetSchema.of(signal).describes(content.getSchema());
+                && schema.describes(content.getSchema());
     }
 
     FileMetaData content() {

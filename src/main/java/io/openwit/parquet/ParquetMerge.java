@@ -2,7 +2,6 @@ package io.openwit.parquet;
 
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
-import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -106,15 +105,15 @@ public final class ParquetMerge implements AutoCloseable {
 
     private record Part(DiskFile in, Path file, RowGroup group) {}
 
-    private ParquetMerge(Disk disk, Path target, Signal signal, BooleanSupplier stopping) throws IOException {
+    private ParquetMerge(Disk disk, Path target, ParquetSchema schema, BooleanSupplier stopping) throws IOException {
         this.disk = disk;
         this.stopping = stopping;
-        out = new ParquetWriter(disk, target, signal, new ParquetWriter.Memory());
+        out = new ParquetWriter(disk, target, schema, new ParquetWriter.Memory());
     }
 
     /// Writes the rows of all sources to a new file. The caller must force it, or delete it after a failure.
     ///
-    /// @param sources files with the columns of this signal; see [ParquetFooter#isMergeable]
+    /// @param sources files with these columns; see [ParquetFooter#isMergeable]
     /// @param metadata key-value metadata of the new file
     /// @param stopping asked between columns; if it is true, the merge ends with an exception
     /// @return the metadata of the new file
@@ -122,30 +121,30 @@ public final class ParquetMerge implements AutoCloseable {
     public static ParquetFooter merge(
             Disk disk,
             Path target,
-            Signal signal,
+            ParquetSchema schema,
             List<Path> sources,
             Map<String, String> metadata,
             BooleanSupplier stopping)
             throws IOException {
-        try (ParquetMerge merge = new ParquetMerge(disk, target, signal, stopping)) {
+        try (ParquetMerge merge = new ParquetMerge(disk, target, schema, stopping)) {
             for (Path source : sources) {
-                merge.add(source, signal);
+                merge.add(source, schema);
             }
             merge.writeSmall();
             return merge.out.finish(metadata);
         }
     }
 
-    private void add(Path source, Signal signal) throws IOException {
+    private void add(Path source, ParquetSchema schema) throws IOException {
         DiskFile in = disk.openForReading(source);
         opened.add(in);
         ParquetFooter footer = ParquetFooter.read(in, source);
-        if (!footer.isMergeable(signal)) {
+        if (!footer.isMergeable(schema)) {
             throw new IOException(source + " has other columns, or comes from another writer");
         }
         List<RowGroup> groups = footer.content().getRow_groups();
         long rows = groups.stream().mapToLong(RowGroup::getNum_rows).sum();
-        int columns = ParquetSchema.of(signal).leaves().size();
+        int columns = schema.leaves().size();
         if (groups.stream().anyMatch(group -> group.getColumnsSize() != columns)) {
             throw new IOException(source + " is damaged: a row group lacks columns");
         }

@@ -6,11 +6,11 @@ import io.openwit.columnar.read.SealedColumns;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,11 +64,14 @@ public final class ParquetWriter implements Closeable {
         private final ChunkBuilder.Memory columns = new ChunkBuilder.Memory();
         private final PageWriter.Memory pages = new PageWriter.Memory();
         private final SealedLeaves leaves = new SealedLeaves();
+        private final AddedLeaves added = new AddedLeaves();
         private final LeafValues values = new LeafValues();
     }
 
     /// A batch whose rows are written.
-    public record Batch(BatchId id, SealedColumns columns, ExpandedSize size) {
+    ///
+    /// @param day the UTC day of its newest row
+    public record Batch(BatchId id, LocalDate day, SealedColumns columns, ExpandedSize size) {
         /// Number of average rows that have this many bytes after decompression; at least one, and at most all.
         int rowsIn(long bytes) {
             int rows = columns.rows();
@@ -88,11 +91,11 @@ public final class ParquetWriter implements Closeable {
     }
 
     /// Creates the file, or replaces it.
-    public ParquetWriter(Disk disk, Path file, Signal signal, Memory memory) throws IOException {
+    public ParquetWriter(Disk disk, Path file, ParquetSchema schema, Memory memory) throws IOException {
         this.disk = disk;
         this.file = file;
         this.memory = memory;
-        schema = ParquetSchema.of(signal);
+        this.schema = schema;
         out = new PageWriter(disk.create(file), memory.pages);
         out.out().write(FileChecksums.MAGIC);
     }
@@ -126,10 +129,13 @@ public final class ParquetWriter implements Closeable {
                     int rowsAtOnce = batch.rowsIn(BYTES_AT_ONCE);
                     for (int first = slice.first; first < slice.end; first += rowsAtOnce) {
                         int count = Math.min(rowsAtOnce, slice.end - first);
-                        if (leaf.fields().isEmpty()) {
-                            memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
-                        } else {
-                            memory.leaves.read(batch.columns, leaf, first, count, values);
+                        switch (leaf.content()) {
+                            case SEALED -> memory.leaves.read(batch.columns, leaf, first, count, values);
+                            case BATCH_ID ->
+                                memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
+                            case EVENT_TIME -> memory.added.eventTimes(
+                                    schema.signal(), memory.leaves, batch.columns, first, count, values);
+                            case BATCH_DAY -> AddedLeaves.repeat(batch.day, count, values);
                         }
                         sink.take(values);
                     }

@@ -2,6 +2,7 @@ package io.openwit.storage;
 
 import io.grpc.ManagedChannel;
 import io.openwit.disk.Disk;
+import io.openwit.lake.Lake;
 import io.openwit.model.Clocks;
 import io.openwit.model.Erased;
 import io.openwit.model.Errands;
@@ -11,7 +12,10 @@ import io.openwit.model.TenantId;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.lake.LakeConversion;
+import io.openwit.storage.maintenance.Conversion;
 import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.maintenance.LocalConversion;
 import io.openwit.storage.maintenance.ParquetKeeper;
 import io.openwit.storage.maintenance.Scrub;
 import io.openwit.storage.receive.BatchCheck;
@@ -54,8 +58,9 @@ public final class StorageNode implements AutoCloseable {
     /// Opens the data directory, and repairs what an earlier run left unfinished.
     ///
     /// @param disk has real files, because the SQL engine reads them by itself
+    /// @param lake takes the rows in place of the Parquet files on this disk; the caller closes it
     /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
-    /// @param random for the nonces of landing files
+    /// @param random thread-safe; for the nonces of landing files and the names of objects
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
     /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
@@ -63,6 +68,7 @@ public final class StorageNode implements AutoCloseable {
     public static StorageNode open(
             Disk disk,
             StorageConfig config,
+            Optional<Lake> lake,
             Optional<Predicate<String>> tokens,
             Clocks clocks,
             RandomGenerator random,
@@ -85,7 +91,10 @@ public final class StorageNode implements AutoCloseable {
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
             FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
-            return new StorageNode(opened, store, copies, lander, sql, shared, servers, executor);
+            Conversion conversion = lake.isPresent()
+                    ? new LakeConversion(store, lake.get(), random, executor)
+                    : new LocalConversion(store);
+            return new StorageNode(opened, store, conversion, copies, lander, sql, shared, servers, executor);
         } catch (IOException | RuntimeException e) {
             closeAll(opened, e);
             throw e;
@@ -106,6 +115,7 @@ public final class StorageNode implements AutoCloseable {
     private StorageNode(
             Deque<AutoCloseable> opened,
             Store store,
+            Conversion conversion,
             LandedCopies copies,
             Lander lander,
             SqlStore sql,
@@ -116,7 +126,7 @@ public final class StorageNode implements AutoCloseable {
         this.store = store;
         this.lander = lander;
         this.sql = sql;
-        converter = new Converter(store, converted -> {
+        converter = new Converter(store, conversion, converted -> {
             copies.converted(converted);
             lander.roomMade();
         });

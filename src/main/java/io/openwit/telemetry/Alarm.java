@@ -209,6 +209,21 @@ public enum Alarm {
             "The brokers cannot be reached, refuse the node, or have no topic that matches. The OTLP ports stay open.",
             "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
                     + " own and restart this node."),
+    LAKE_COMMIT_FAILED(
+            "lake-commit-failed",
+            "Published files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
+                    + " other engines do not see the newest ones.",
+            "Bring back Postgres, the bucket or the catalog, as the alarm says."),
+    LAKE_PUBLISH_FAILED(
+            "lake-publish-failed",
+            "Storage cannot move landed rows to the lake, and tries again. It accepts nothing more once a million rows"
+                    + " wait, and the WAL keeps the rest.",
+            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
+    LAKE_SET_BACK(
+            "lake-set-back",
+            "Postgres or the catalog is older than the lake, because it was restored. No node publishes, commits or"
+                    + " deletes, and rows wait in the WAL.",
+            "Run `./openwit lake repair`."),
     LOG_SET_BACK(
             "log-set-back",
             "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"

@@ -435,6 +435,7 @@ public final class Metrics {
     public final Gauge storagePendingSeconds = gauge(
             "openwit_storage_pending_seconds", "seconds",
             "Age of the oldest landing file that is not yet in Parquet files");
+    public final LakeMetrics lake = new LakeMetrics(this);
     public final Gauge storageCopiesInMemory = gauge(
             "openwit_storage_copies_in_memory_bytes", "bytes",
             "Copies of landed rows that queries read from memory, because the disk is full");
@@ -601,17 +602,17 @@ public final class Metrics {
     }
 
     /// Creates a counter. The library removes `_total` from the name and adds it again in the output.
-    private Counter counter(String name, String unit, String help, Label... labels) {
+    Counter counter(String name, String unit, String help, Label... labels) {
         String[] labelNames = define(name, "counter", unit, help, labels);
         return Counter.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
     }
 
-    private Gauge gauge(String name, String unit, String help, Label... labels) {
+    Gauge gauge(String name, String unit, String help, Label... labels) {
         String[] labelNames = define(name, "gauge", unit, help, labels);
         return Gauge.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
     }
 
-    private Histogram seconds(String name, String help, Label... labels) {
+    Histogram seconds(String name, String help, Label... labels) {
         return histogram(name, "seconds", help, labels)
                 .unit(Unit.SECONDS)
                 .classicUpperBounds(SECONDS)

@@ -44,14 +44,17 @@ class ArchitectureTest {
             Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
             Map.entry("com.fulcrumgenomics", List.of("gzip")),
             Map.entry("io.scalecube", List.of("control.gossip")),
-            Map.entry("java.sql", List.of("metastore", "storage")),
+            Map.entry("java.sql", List.of("metastore", "storage", "lake")),
+            Map.entry("org.apache.iceberg", List.of("lake")),
+            Map.entry("software.amazon", List.of("objects")),
             Map.entry("org.duckdb", List.of("storage.sql")),
             Map.entry("org.apache.parquet", List.of("parquet")),
             Map.entry("org.eclipse.jetty", List.of("tls", "admin")),
             Map.entry("org.snakeyaml", List.of("config")),
             Map.entry("picocli", List.of("cli")));
 
-    private static final Set<String> EXCLUSIVE = Set.of("org.snakeyaml", "picocli");
+    private static final Set<String> EXCLUSIVE =
+            Set.of("org.snakeyaml", "picocli", "org.apache.iceberg", "software.amazon");
 
     /// The methods and constructors that read a system clock or create threads, as [CompiledClass#members] names them.
     private static final Pattern CLOCK_OR_THREAD = Pattern.compile(String.join(

@@ -17,7 +17,7 @@ final class Linters {
     /// From conda-forge. Without `micromamba`, Go compiles it, which takes several minutes.
     static String helm() throws IOException, InterruptedException {
         if (Command.exists("micromamba")) {
-            return ofCondaForge("kubernetes-helm", "4.2.0").resolve("helm").toString();
+            return Installation.ofCondaForge("kubernetes-helm", "4.2.0").resolve("helm").toString();
         }
         Needs.need(Command.exists("go"), "Helm cannot be installed: install micromamba or Go");
         List<String> compile = List.of("sh", "-c", "GOBIN=$PWD go install helm.sh/helm/v4/cmd/helm@v4.2.4");
@@ -27,7 +27,7 @@ final class Linters {
     /// Skips the test without `micromamba`.
     static String dockerCompose() throws IOException, InterruptedException {
         Assumptions.assumeTrue(Command.exists("micromamba"), "Docker Compose cannot be installed: install micromamba");
-        return ofCondaForge("docker-compose", "5.5.1").resolve("docker-compose").toString();
+        return Installation.ofCondaForge("docker-compose", "5.5.1").resolve("docker-compose").toString();
     }
 
     static String kubernetesValidate() throws IOException, InterruptedException {
@@ -38,12 +38,5 @@ final class Linters {
 
     static String dockerfileUtils() throws IOException, InterruptedException {
         return Installation.ofNode("dockerfile-utils", LISTS).resolve("node_modules/.bin/dockerfile-utils").toString();
-    }
-
-    /// @return the directory with the programs
-    private static Path ofCondaForge(String name, String version) throws IOException, InterruptedException {
-        List<String> create = List.of("micromamba", "create", "--yes", "--prefix", "./prefix", "--override-channels",
-                "--channel", "conda-forge", name + "=" + version);
-        return Installation.of(name + "-" + version, List.of(), List.of(create)).resolve("prefix/bin");
     }
 }

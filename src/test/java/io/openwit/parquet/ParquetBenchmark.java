@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -81,13 +82,14 @@ public class ParquetBenchmark {
     @Benchmark
     @OperationsPerInvocation(ROWS)
     public ParquetFooter write() throws Exception {
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), written, signal, memory)) {
+        try (ParquetWriter out = new ParquetWriter(new FileDisk(), written, ParquetSchema.of(signal), memory)) {
             RowGroups groups = new RowGroups(out, () -> {});
             for (int i = 0; i < sealed.size(); i++) {
                 ByteBuffer rows = sealed.get(i);
                 SealedColumns columns = SealedColumns.of(signal, rows);
                 ExpandedSize size = meter.measure(signal, columns, IpcCheck.openedBytes(rows));
-                ParquetWriter.Batch batch = new ParquetWriter.Batch(BatchId.parse("n1-5e0f93aa-3-" + i), columns, size);
+                ParquetWriter.Batch batch =
+                        new ParquetWriter.Batch(BatchId.parse("n1-5e0f93aa-3-" + i), LocalDate.EPOCH, columns, size);
                 if (!groups.hasRoomFor(batch)) {
                     groups.write();
                 }
@@ -101,6 +103,6 @@ public class ParquetBenchmark {
     @Benchmark
     @OperationsPerInvocation(ROWS)
     public ParquetFooter merge() throws IOException {
-        return ParquetMerge.merge(new FileDisk(), merged, signal, List.of(written), Map.of(), () -> false);
+        return ParquetMerge.merge(new FileDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(), () -> false);
     }
 }

@@ -51,7 +51,7 @@ class ParquetMergeTest {
 
     private Path merge(Signal signal, Path... sources) throws IOException {
         Path target = dir.resolve("merged.parquet");
-        ParquetMerge.merge(new FileDisk(), target, signal, List.of(sources), METADATA, () -> false);
+        ParquetMerge.merge(new FileDisk(), target, ParquetSchema.of(signal), List.of(sources), METADATA, () -> false);
         return target;
     }
 
@@ -171,7 +171,7 @@ class ParquetMergeTest {
         int[] asked = new int[1];
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("merged.parquet"), Signal.LOGS, List.of(file, file), METADATA,
+                new FileDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file), METADATA,
                 () -> ++asked[0] > 3))
                 .hasMessageContaining("stopped");
 

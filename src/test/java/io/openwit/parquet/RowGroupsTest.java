@@ -52,7 +52,7 @@ class RowGroupsTest {
 
     private Path write(String name, Signal signal, Batch... batches) throws Exception {
         Path file = dir.resolve(name);
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, signal, new ParquetWriter.Memory())) {
+        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             RowGroups groups = new RowGroups(out, () -> {});
             for (Batch batch : batches) {
                 ParquetWriter.Batch rows = WrittenRows.measured(signal, BatchId.parse("n1-5e0f93aa-3-1"), batch);
@@ -69,7 +69,7 @@ class RowGroupsTest {
 
     private Path merge(Signal signal, Path... sources) throws Exception {
         Path file = dir.resolve("merged");
-        ParquetMerge.merge(new FileDisk(), file, signal, List.of(sources), Map.of(), () -> false);
+        ParquetMerge.merge(new FileDisk(), file, ParquetSchema.of(signal), List.of(sources), Map.of(), () -> false);
         return file;
     }
 

@@ -15,6 +15,7 @@ import io.openwit.otlp.DrawnOtlp;
 import io.openwit.otlp.Reading;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -62,7 +63,7 @@ public final class WrittenRows {
     @SafeVarargs
     static Path write(Path file, Signal signal, List<Batch>... groups) throws Exception {
         int number = 0;
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, signal, new ParquetWriter.Memory())) {
+        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             for (List<Batch> group : groups) {
                 List<ParquetWriter.Slice> slices = new ArrayList<>();
                 for (Batch batch : group) {
@@ -83,7 +84,8 @@ public final class WrittenRows {
     static ParquetWriter.Batch measured(Signal signal, BatchId id, Batch batch) throws Exception {
         SealedColumns columns = SealedColumns.of(signal, batch.rows());
         return new ParquetWriter.Batch(
-                id, columns, new ExpandedSize.Meter().measure(signal, columns, IpcCheck.openedBytes(batch.rows())));
+                id, LocalDate.EPOCH, columns,
+                new ExpandedSize.Meter().measure(signal, columns, IpcCheck.openedBytes(batch.rows())));
     }
 
     static List<RowGroup> groups(Path file) throws IOException {

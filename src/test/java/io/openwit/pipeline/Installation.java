@@ -42,6 +42,13 @@ public final class Installation {
                 List.of("cp", wanted.toString(), locked.toString(), "."), NPM_CI));
     }
 
+    /// The directory with the programs of a package of conda-forge.
+    public static Path ofCondaForge(String name, String version) throws IOException, InterruptedException {
+        List<String> create = List.of("micromamba", "create", "--yes", "--prefix", "./prefix", "--override-channels",
+                "--channel", "conda-forge", name + "=" + version);
+        return of(name + "-" + version, List.of(), List.of(create)).resolve("prefix/bin");
+    }
+
     /// The folder in which `commands` have run, for exactly this name and this content of `lists`.
     public static synchronized Path of(String name, List<Path> lists, List<List<String>> commands)
             throws IOException, InterruptedException {

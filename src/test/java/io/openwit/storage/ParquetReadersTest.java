@@ -12,6 +12,7 @@ import io.openwit.model.Signal;
 import io.openwit.otlp.DrawnOtlp;
 import io.openwit.otlp.Reading;
 import io.openwit.parquet.ParquetMerge;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.storage.ParquetProgram.Between;
 import io.openwit.storage.ParquetProgram.Result;
 import java.io.IOException;
@@ -130,7 +131,7 @@ class ParquetReadersTest {
 
     private static Path merged(Signal signal, List<Path> files) throws IOException {
         Path target = Files.createTempFile(dir, "merged", ".parquet");
-        ParquetMerge.merge(new FileDisk(), target, signal, files, Map.of(), () -> false);
+        ParquetMerge.merge(new FileDisk(), target, ParquetSchema.of(signal), files, Map.of(), () -> false);
         return target;
     }
 

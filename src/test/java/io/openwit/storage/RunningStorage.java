@@ -12,6 +12,7 @@ import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.StorageInside;
 import io.openwit.handoff.flight.StorageLookup;
+import io.openwit.lake.Lake;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
@@ -29,16 +30,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -87,7 +89,20 @@ public final class RunningStorage implements AutoCloseable {
 
     public RunningStorage(Disk disk, StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks)
             throws IOException {
-        node = StorageNode.open(disk, config, tokens, clocks, new Random(7), telemetry, streams, Thread.ofPlatform());
+        this(disk, config, Optional.empty(), tokens, clocks);
+    }
+
+    /// @param lake opens the lake, which counts in the telemetry of this storage
+    public RunningStorage(
+            Disk disk,
+            StorageConfig config,
+            Optional<Function<Telemetry, Lake>> lake,
+            Optional<Predicate<String>> tokens,
+            Clocks clocks)
+            throws IOException {
+        node = StorageNode.open(
+                disk, config, lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(), telemetry,
+                streams, Thread.ofPlatform());
         node.openSql();
         node.start();
         node.startInside(streams);

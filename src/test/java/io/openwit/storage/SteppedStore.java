@@ -17,6 +17,7 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.maintenance.LocalConversion;
 import io.openwit.storage.maintenance.ParquetKeeper;
 import io.openwit.storage.maintenance.Scrub;
 import io.openwit.storage.receive.Lander;
@@ -92,7 +93,7 @@ public final class SteppedStore {
         store = Store.open(disk, config, clocks, telemetry);
         copies = new LandedCopies(store);
         lander = new Lander(store, new Random(seed));
-        converter = new Converter(store, copies::converted);
+        converter = new Converter(store, new LocalConversion(store), copies::converted);
         keeper = new ParquetKeeper(store);
         scrub = new Scrub(store);
     }

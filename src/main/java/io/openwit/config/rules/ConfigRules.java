@@ -118,6 +118,7 @@ public final class ConfigRules {
         rules.mistakes.addAll(TokenRules.mistakes(config));
         rules.mistakes.addAll(OutputRules.mistakes(config));
         rules.mistakes.addAll(GossipRules.mistakes(config));
+        rules.mistakes.addAll(LakeRules.mistakes(config));
         return rules.mistakes;
     }
 

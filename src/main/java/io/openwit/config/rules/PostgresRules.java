@@ -67,6 +67,7 @@ public final class PostgresRules {
 
     /// The other roles may share the configuration, and lack the files that it names.
     private static boolean connects(Config config) {
-        return config.get(DEPLOYMENT_ROLE).hasMetadata() && config.get(POSTGRES).isPresent();
+        return (config.get(DEPLOYMENT_ROLE).hasMetadata() || LakeRules.isOn(config))
+                && config.get(POSTGRES).isPresent();
     }
 }

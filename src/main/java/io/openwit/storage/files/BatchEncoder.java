@@ -8,6 +8,7 @@ import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.parquet.ExpandedSize;
 import io.openwit.parquet.ParquetFooter;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.parquet.ParquetWriter;
 import io.openwit.parquet.RowGroups;
 import io.openwit.parquet.RowGroups.Guard;
@@ -63,41 +64,43 @@ public final class BatchEncoder {
     /// Writes the batches that can be written, and reports the others. The caller must force the file.
     ///
     /// @param landed the landing file with the batches
-    /// @param batches of this signal
+    /// @param batches of the schema's signal
     /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the landing file cannot be read, or the new file cannot be written
-    public Optional<Encoded> write(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches,
+    public Optional<Encoded> write(Target target, ParquetSchema schema, LandedRows landed, List<LandedBatch> batches,
             Refused refused)
             throws IOException {
         try {
-            return encode(target, signal, landed, batches);
+            return encode(target, schema, landed, batches);
         } catch (MalformedBatchException | RuntimeException e) {
             LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", String.valueOf(e));
         }
         List<LandedBatch> good = new ArrayList<>();
         for (LandedBatch batch : batches) {
             try {
-                encode(target, signal, landed, List.of(batch));
+                encode(target, schema, landed, List.of(batch));
                 good.add(batch);
             } catch (MalformedBatchException | RuntimeException e) {
                 refused.take(batch, e);
             }
         }
         try {
-            return encode(target, signal, landed, good);
+            return encode(target, schema, landed, good);
         } catch (MalformedBatchException | RuntimeException e) {
             throw new IOException("batches can be written alone, but not together: " + e.getMessage(), e);
         }
     }
 
-    private Optional<Encoded> encode(Target target, Signal signal, LandedRows landed, List<LandedBatch> batches)
+    private Optional<Encoded> encode(
+            Target target, ParquetSchema schema, LandedRows landed, List<LandedBatch> batches)
             throws IOException, MalformedBatchException {
         if (batches.isEmpty()) {
             return Optional.empty();
         }
+        Signal signal = schema.signal();
         BatchRanges ids = new BatchRanges();
         landed.clear();
-        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), signal, columns)) {
+        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
             RowGroups groups = new RowGroups(out, guard);
             for (LandedBatch batch : batches) {
                 batch.names().forEach(ids::add);
@@ -137,7 +140,8 @@ public final class BatchEncoder {
         long opened = IpcCheck.openedBytes(sealed);
         hadLargeBatch |= opened > LARGE_BATCH_BYTES;
         SealedColumns rows = columns(signal, batch, sealed);
-        return new ParquetWriter.Batch(batch.id(), rows, meter.measure(signal, rows, opened));
+        return new ParquetWriter.Batch(
+                batch.id(), LandedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
     }
 
     private static SealedColumns columns(Signal signal, LandedBatch batch, ByteBuffer sealed)

@@ -4,6 +4,7 @@ import io.openwit.disk.DamagedFileException;
 import io.openwit.model.Signal;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.ParquetFooter;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.storage.files.BatchRanges.Range;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ public record ParquetFile(
                 footer.groups(),
                 batches.spans(),
                 FileTimes.of(path, footer),
-                footer.isMergeable(partition.signal()),
+                footer.isMergeable(ParquetSchema.of(partition.signal())),
                 footer.hasChecksums());
     }
 

@@ -5,6 +5,7 @@ import io.openwit.disk.DiskFile;
 import io.openwit.model.Signal;
 import io.openwit.parquet.ParquetFooter;
 import io.openwit.parquet.ParquetMerge;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.storage.files.BatchRanges;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
@@ -147,7 +148,8 @@ public final class Compaction {
         Path file = store.parquet.reserve(partition);
         try (Drafts drafts = new Drafts(disk, store.layout.temporary(), 1)) {
             ParquetFooter footer = ParquetMerge.merge(
-                    disk, drafts.of(file), signal, sources, ParquetFile.metadata(signal, batches), store::isStopping);
+                    disk, drafts.of(file), ParquetSchema.of(signal), sources, ParquetFile.metadata(signal, batches),
+                    store::isStopping);
             if (!sources.stream().allMatch(disk::exists)) {
                 throw new IOException("a file has become a gap during the merge");
             }

@@ -7,6 +7,7 @@ import io.openwit.columnar.read.SealedColumns;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
+import io.openwit.parquet.RowTime;
 import java.nio.ByteBuffer;
 import org.apache.arrow.vector.types.pojo.Field;
 
@@ -38,17 +39,9 @@ final class NewestTime {
     }
 
     private long nanos() {
-        return switch (signal) {
-            case LOGS -> newest("time", "observed_time");
-            case TRACES -> newest("start_time", "end_time");
-            case METRICS -> newest("time", "time");
-        };
-    }
-
-    /// @param instead the column that has the time of a row whose own time is null
-    private long newest(String column, String instead) {
-        Times first = new Times(column);
-        Times second = !first.hasNulls ? first : new Times(instead);
+        RowTime columns = RowTime.of(signal);
+        Times first = new Times(columns.own());
+        Times second = !first.hasNulls ? first : new Times(columns.instead());
         long newest = 0;
         for (int row = 0; row < rows.rows(); row++) {
             if (first.has(row)) {

@@ -6,6 +6,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.model.Signal;
 import io.openwit.natives.UnpackedLibraries;
 import io.openwit.parquet.FileTimes;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.parquet.ParquetWriter;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.ParquetFile;
@@ -87,7 +88,8 @@ final class Engine implements AutoCloseable {
     ///
     /// @param empty for a Parquet file without rows
     private void createShape(Signal signal, Path empty) throws SQLException, IOException {
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), empty, signal, new ParquetWriter.Memory())) {
+        try (ParquetWriter out =
+                new ParquetWriter(new FileDisk(), empty, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             out.finish(Map.of());
         }
         Map<String, String> types = new LinkedHashMap<>();

@@ -8,6 +8,7 @@ import io.openwit.disk.DiskFile;
 import io.openwit.model.Signal;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.ParquetFooter;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.Catalogue;
@@ -267,7 +268,8 @@ public final class LandedCopies implements AutoCloseable {
     /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
     private Optional<Encoded> encode(LandedRows landed, List<LandedBatch> batches, BatchEncoder.Target target)
             throws IOException {
-        return encoder.write(target, batches.getFirst().signal(), landed, batches, (batch, cause) -> {});
+        return encoder.write(target, ParquetSchema.of(batches.getFirst().signal()), landed, batches,
+                (batch, cause) -> {});
     }
 
     /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not

@@ -12,6 +12,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.flight.BatchMetadata;
 import io.openwit.model.Signal;
 import io.openwit.parquet.ParquetFooter;
+import io.openwit.parquet.ParquetSchema;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.BatchEncoder;
@@ -74,7 +75,7 @@ class CopiesInMemoryTest {
         try (LandingFile file = LandingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
                 DiskFile in = new FileDisk().openForReading(file.path())) {
             LandedRows landed = encoder.rowsOf(file.path(), in);
-            encoder.write(() -> copies.create(copy), Signal.LOGS, landed, file.append(arrivals), (batch, cause) -> {});
+            encoder.write(() -> copies.create(copy), ParquetSchema.of(Signal.LOGS), landed, file.append(arrivals), (batch, cause) -> {});
         }
 
         assertThat(copy).isSymbolicLink();

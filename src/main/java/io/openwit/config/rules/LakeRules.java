@@ -1,0 +1,55 @@
+package io.openwit.config.rules;
+
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.Role;
+import io.openwit.lake.LakeConfig;
+import io.openwit.objects.BucketConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Reads and checks the sections `object_store` and `lake`.
+public final class LakeRules {
+    /// What every engine takes as a name without quotes.
+    private static final String NAMESPACE = "[a-z_][a-z0-9_]{0,62}";
+
+    private LakeRules() {}
+
+    public static BucketConfig buckets(Config config) {
+        return new BucketConfig(
+                config.get(ConfigKeys.OBJECTS_ENDPOINT),
+                config.get(ConfigKeys.OBJECTS_REGION),
+                config.get(ConfigKeys.OBJECTS_PATH_STYLE),
+                config.get(ConfigKeys.OBJECTS_CREDENTIALS));
+    }
+
+    /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
+    public static boolean isOn(Config config) {
+        return config.get(ConfigKeys.LAKE_WAREHOUSE).isPresent() && FlightEndpoints.isStorageInside(config);
+    }
+
+    /// The lake of a configuration that has a warehouse.
+    public static LakeConfig lake(Config config) {
+        return new LakeConfig(
+                config.get(ConfigKeys.LAKE_WAREHOUSE).orElseThrow(),
+                config.get(ConfigKeys.LAKE_NAMESPACE),
+                Duration.ofSeconds(config.get(ConfigKeys.LAKE_COMMIT_SECONDS)),
+                config.get(ConfigKeys.LAKE_CATALOG),
+                config.all(ConfigKeys.LAKE_CATALOG_PROPERTIES));
+    }
+
+    static List<String> mistakes(Config config) {
+        List<String> mistakes = new ArrayList<>();
+        if (!config.get(ConfigKeys.LAKE_NAMESPACE).matches(NAMESPACE)) {
+            mistakes.add(config.where(ConfigKeys.LAKE_NAMESPACE)
+                    + "lake.namespace may have only small letters, digits and _, and begins with no digit");
+        }
+        if (isOn(config) && config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.STORAGE
+                && config.get(ConfigKeys.POSTGRES).isEmpty()) {
+            mistakes.add(config.where(ConfigKeys.LAKE_WAREHOUSE) + "lake.warehouse needs"
+                    + " metastore.postgres.connection_string for role storage, the same on all storage nodes");
+        }
+        return mistakes;
+    }
+}

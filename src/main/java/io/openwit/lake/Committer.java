@@ -1,0 +1,209 @@
+package io.openwit.lake;
+
+import io.openwit.lake.ledger.LakeSetBackException;
+import io.openwit.lake.ledger.Ledger.Backlog;
+import io.openwit.lake.ledger.Ledger.Entry;
+import io.openwit.model.Clocks;
+import io.openwit.model.Signal;
+import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Alarms;
+import io.openwit.telemetry.LakeMetrics;
+import io.openwit.telemetry.Telemetry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.apache.iceberg.AppendFiles;
+import org.apache.iceberg.Transaction;
+
+/// Appends published files to the tables, while this node holds the lease. Its steps run on the thread `lake-commit`.
+///
+/// The lease only avoids conflicts. Two committers cannot append a file twice, because the files and the table's mark
+/// change in one commit, which fails if the mark has moved. After any failure the table is loaded again, so a commit
+/// whose answer was lost is found by its mark.
+public final class Committer implements Stepper {
+    /// Another node takes over this long after the last renewal.
+    public static final Duration LEASE = Duration.ofSeconds(15);
+
+    private static final Logger LOG = Logger.getLogger(Committer.class.getName());
+    private static final Duration RENEW_EVERY = Duration.ofSeconds(3);
+
+    /// A commit takes the files of this many publishes at most. A larger backlog takes several commits in a row.
+    private static final int MAX_PUBLISHES = 200;
+
+    /// A query that has read an earlier snapshot finds the files above its mark for this long.
+    private static final Duration KEEP_COMMITTED = Duration.ofHours(1);
+
+    private final Lake lake;
+    private final String candidate;
+    private final Clocks clocks;
+    private final Alarms alarms;
+    private final LakeMetrics metrics;
+    private final Wakeup wakeup = new Wakeup();
+    private final Map<Signal, Long> dueNanos = new EnumMap<>(Signal.class);
+    private long renewNanos;
+    private volatile long leaseEndNanos;
+
+    /// @param random tells this start of the node from others
+    public Committer(Lake lake, Clocks clocks, RandomGenerator random, Telemetry telemetry) {
+        this.lake = lake;
+        this.clocks = clocks;
+        candidate = lake.node() + "." + Long.toHexString(random.nextLong());
+        alarms = telemetry.alarms();
+        metrics = telemetry.metrics().lake;
+        renewNanos = clocks.monotonicNanos();
+        leaseEndNanos = renewNanos;
+    }
+
+    /// Thread-safe.
+    public boolean holdsLease() {
+        return clocks.monotonicNanos() - leaseEndNanos < 0;
+    }
+
+    /// Renews the lease, or commits to one table.
+    @Override
+    public boolean step() {
+        long now = clocks.monotonicNanos();
+        if (now - renewNanos >= 0) {
+            renew(now);
+        }
+        metrics.committer.set(holdsLease() ? 1 : 0);
+        for (Signal signal : Signal.values()) {
+            if (holdsLease() && now - dueNanos.getOrDefault(signal, now) >= 0) {
+                dueNanos.put(signal, now + attempt(signal).toNanos());
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+
+    private void renew(long now) {
+        renewNanos = now + RENEW_EVERY.toNanos();
+        try {
+            boolean isHeld = lake.ledger().lease(candidate, LEASE);
+            leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
+            alarms.clear(Alarm.LAKE_COMMIT_FAILED);
+            if (!isHeld) {
+                handOver();
+            }
+        } catch (IOException e) {
+            alarms.raise(Alarm.LAKE_COMMIT_FAILED, "the lease cannot be asked for: " + e.getMessage());
+        }
+    }
+
+    /// What another node commits is no longer this node's to report.
+    private void handOver() {
+        dueNanos.clear();
+        for (Signal signal : Signal.values()) {
+            alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
+            alarms.clear(Alarm.LAKE_SET_BACK, signal.label());
+            metrics.uncommittedFiles.remove(signal.label());
+        }
+    }
+
+    /// @return the time until the next attempt
+    private Duration attempt(Signal signal) {
+        try {
+            boolean isBehind = commit(signal);
+            alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
+            alarms.clear(Alarm.LAKE_SET_BACK, signal.label());
+            return isBehind ? Duration.ZERO : lake.config().commitEvery();
+        } catch (LakeSetBackException e) {
+            alarms.raise(Alarm.LAKE_SET_BACK, signal.label(), String.valueOf(e.getMessage()));
+            stopAllNodes(e);
+        } catch (IOException e) {
+            alarms.raise(Alarm.LAKE_COMMIT_FAILED, signal.label(), "table " + signal.label() + ": " + e.getMessage());
+        }
+        return RENEW_EVERY;
+    }
+
+    private void stopAllNodes(LakeSetBackException finding) {
+        try {
+            lake.ledger().noteSetBack(String.valueOf(finding.getMessage()));
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the other nodes are told later that the lake is set back: {0}", e.getMessage());
+        }
+    }
+
+    /// Commits what is published of a signal, with or without the lease. Thread-safe.
+    ///
+    /// @return whether more files may be waiting
+    public boolean commit(Signal signal) throws IOException {
+        // In this order, each is at least as new as the one before, unless it was set back.
+        Optional<VersionHint> hint = VersionHint.read(lake.objects(), lake.config().directoryOf(signal));
+        LakeTable table = lake.tables().load(signal);
+        long mark = LakeTables.checked(table::mark);
+        Backlog backlog = lake.ledger().above(signal, mark, MAX_PUBLISHES);
+
+        checkNotSetBack(hint, table, backlog);
+        List<Entry> entries = backlog.entries();
+        metrics.uncommittedFiles.labelValues(signal.label()).set(entries.size());
+        if (backlog.pruned() > mark) {
+            return true;
+        }
+        if (!entries.isEmpty()) {
+            append(table, mark, entries);
+            metrics.commits.labelValues(signal.label()).inc();
+            metrics.uncommittedFiles.labelValues(signal.label()).set(0);
+        }
+        VersionHint version = LakeTables.checked(table::version);
+        if (!hint.equals(Optional.of(version))) {
+            version.write(lake.objects(), lake.config().directoryOf(signal));
+        }
+        lake.ledger().prune(signal, entries.isEmpty() ? mark : entries.getLast().number(), KEEP_COMMITTED);
+        return entries.stream().mapToLong(Entry::number).distinct().count() == MAX_PUBLISHES;
+    }
+
+    private void checkNotSetBack(Optional<VersionHint> hint, LakeTable table, Backlog backlog) throws IOException {
+        String name = table.signal().label();
+        if (hint.isPresent() && hint.get().isAheadOf(table.version())) {
+            throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
+                    + name + ", but the warehouse has " + hint.get().name());
+        }
+        if (table.mark() > backlog.newest()) {
+            throw new LakeSetBackException("the table " + name + " has publish " + table.mark()
+                    + ", but the ledger ends at " + backlog.newest());
+        }
+        // Another committer may have committed and pruned since the table was loaded.
+        if (backlog.pruned() > table.mark() && backlog.pruned() > lake.tables().load(table.signal()).mark()) {
+            throw new LakeSetBackException("the table " + name + " ends at publish " + table.mark()
+                    + ", but has had publish " + backlog.pruned());
+        }
+    }
+
+    private static void append(LakeTable table, long mark, List<Entry> entries) throws IOException {
+        var _ = LakeTables.checked(() -> {
+            Transaction both = table.iceberg().newTransaction();
+            AppendFiles append = both.newAppend();
+            entries.forEach(entry -> append.appendFile(table.entryOf(entry.file())));
+            // After a conflict Iceberg applies the append to the newer table, which may have these files already.
+            append.validateWith(_ -> LakeTable.markOf(both.table()) == mark).commit();
+            both.updateProperties().set(LakeTable.MARK, Long.toString(entries.getLast().number())).commit();
+            both.commitTransaction();
+            return true;
+        });
+    }
+
+    /// Lets another node take over at once. Call this after the thread of the steps has ended.
+    public void stop() {
+        try {
+            if (holdsLease()) {
+                lake.ledger().release(candidate);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.INFO, "the lease of the committer ends by itself: {0}", e.getMessage());
+        }
+    }
+}

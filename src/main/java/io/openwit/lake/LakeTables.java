@@ -1,0 +1,147 @@
+package io.openwit.lake;
+
+import io.openwit.lake.ledger.LakeSetBackException;
+import io.openwit.model.Clocks;
+import io.openwit.model.Signal;
+import io.openwit.objects.ObjectStore;
+import io.openwit.storage.files.OneLine;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.apache.iceberg.Schema;
+import org.apache.iceberg.Table;
+import org.apache.iceberg.TableProperties;
+import org.apache.iceberg.catalog.Catalog;
+import org.apache.iceberg.catalog.Namespace;
+import org.apache.iceberg.catalog.SupportsNamespaces;
+import org.apache.iceberg.catalog.TableIdentifier;
+import org.apache.iceberg.exceptions.AlreadyExistsException;
+import org.apache.iceberg.exceptions.NoSuchTableException;
+import org.jspecify.annotations.Nullable;
+
+/// Loads the three tables from their catalog, and creates them at their first use. Thread-safe.
+public final class LakeTables implements Closeable {
+    private static final Logger LOG = Logger.getLogger(LakeTables.class.getName());
+
+    /// How long [#recent] uses a table that it has loaded.
+    private static final Duration RECENT = Duration.ofMinutes(5);
+
+    /// Spark cannot read the nanosecond times of version 3, and Athena has only version 2.
+    private static final Map<String, String> PROPERTIES = Map.of(
+            TableProperties.FORMAT_VERSION, "2",
+            TableProperties.METADATA_DELETE_AFTER_COMMIT_ENABLED, "true");
+
+    private final LakeConfig config;
+    private final Supplier<OpenCatalog> opener;
+    private final ObjectStore objects;
+    private final Clocks clocks;
+    private final Map<Signal, Loaded> loaded = new ConcurrentHashMap<>();
+
+    /// Null until it has been opened. Guarded by this object.
+    private @Nullable OpenCatalog catalog;
+
+    /// A catalog that supports namespaces, and what ends its connections.
+    public record OpenCatalog(Catalog catalog, Closeable connections) {}
+
+    private record Loaded(LakeTable table, long nanos) {}
+
+    /// Work with Iceberg, which reports all failures as unchecked exceptions.
+    public interface Work<T> {
+        T run() throws IOException;
+    }
+
+    /// @param opener called again after it has failed
+    public LakeTables(LakeConfig config, Supplier<OpenCatalog> opener, ObjectStore objects, Clocks clocks) {
+        this.config = config;
+        this.opener = opener;
+        this.objects = objects;
+        this.clocks = clocks;
+    }
+
+    /// Turns Iceberg's failures into an [IOException] with one line.
+    public static <T> T checked(Work<T> work) throws IOException {
+        try {
+            return work.run();
+        } catch (RuntimeException e) {
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                if (cause instanceof IOException known && !(known instanceof NoSuchFileException)) {
+                    throw known;
+                }
+            }
+            throw new IOException(e.getClass().getSimpleName() + ": " + OneLine.of(String.valueOf(e.getMessage())), e);
+        }
+    }
+
+    /// The table as it is at this moment. The caller owns the result.
+    ///
+    /// @throws LakeSetBackException the warehouse has the table, and the catalog does not
+    public LakeTable load(Signal signal) throws IOException {
+        return checked(() -> new LakeTable(signal, loadOrCreate(signal)));
+    }
+
+    /// A table for its columns and its directory, which hardly ever change. The result is shared, so it takes no commit.
+    public LakeTable recent(Signal signal) throws IOException {
+        Loaded last = loaded.get(signal);
+        if (last == null || clocks.monotonicNanos() - last.nanos > RECENT.toNanos()) {
+            last = new Loaded(load(signal), clocks.monotonicNanos());
+            loaded.put(signal, last);
+        }
+        return last.table;
+    }
+
+    private Table loadOrCreate(Signal signal) throws IOException {
+        Catalog current = catalog();
+        TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
+        try {
+            return current.loadTable(name);
+        } catch (NoSuchTableException _) {
+            // Another node may have created the table, and written its hint, since the line above.
+            if (VersionHint.read(objects, config.directoryOf(signal)).isEmpty()) {
+                create(current, name, signal);
+            } else if (!current.tableExists(name)) {
+                throw new LakeSetBackException(
+                        "the catalog lacks the table " + name + ", which " + config.directoryOf(signal) + " has");
+            }
+            return current.loadTable(name);
+        }
+    }
+
+    private void create(Catalog current, TableIdentifier name, Signal signal) {
+        SupportsNamespaces namespaces = (SupportsNamespaces) current;
+        Namespace namespace = name.namespace();
+        try {
+            if (!namespaces.namespaceExists(namespace)) {
+                namespaces.createNamespace(namespace);
+            }
+            Schema schema = TableShape.schemaOf(signal);
+            var _ = current.buildTable(name, schema)
+                    .withPartitionSpec(TableShape.partitionsOf(schema))
+                    .withLocation(config.directoryOf(signal).toString())
+                    .withProperties(PROPERTIES)
+                    .create();
+            LOG.info("table created: table=" + name + " location=" + config.directoryOf(signal));
+        } catch (AlreadyExistsException e) {
+            LOG.log(Level.FINE, "another node was first: {0}", e.getMessage());
+        }
+    }
+
+    private synchronized Catalog catalog() {
+        if (catalog == null) {
+            catalog = opener.get();
+        }
+        return catalog.catalog();
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        if (catalog != null) {
+            catalog.connections().close();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.openwit.node;
+
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.lake.Committer;
+import io.openwit.lake.Lake;
+import io.openwit.lake.LakeConfig;
+import io.openwit.lake.ledger.PostgresLedger;
+import io.openwit.metastore.MetastoreConfigException;
+import io.openwit.process.CommandException;
+import java.io.IOException;
+import java.util.logging.Logger;
+
+/// The lake of this process's storage, and the threads that keep its tables.
+final class LakeComponent {
+    private static final Logger LOG = Logger.getLogger(LakeComponent.class.getName());
+    private static final String COMMIT = "lake-commit";
+
+    private final Wiring wiring;
+    private final Lake lake;
+    private final Committer committer;
+
+    /// Ends the start if the warehouse or Postgres refuses this node, but not if they are only away.
+    ///
+    /// @param metadata the caller stops it, after this component
+    LakeComponent(Wiring wiring, ObjectsComponent objects, MetadataComponent metadata) throws CommandException {
+        this.wiring = wiring;
+        LakeConfig config = LakeRules.lake(wiring.config());
+        lake = Lake.open(
+                wiring.get(ConfigKeys.NODE_ID_KEY), config, objects.open(ConfigKeys.LAKE_WAREHOUSE),
+                metadata.database(), wiring.clocks());
+        if (!metadata.isStarting()) {
+            checkLedger(new PostgresLedger(metadata.database(), config.toString()));
+        }
+        committer = new Committer(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
+    }
+
+    private static void checkLedger(PostgresLedger ledger) throws CommandException {
+        try {
+            ledger.prepare();
+        } catch (MetastoreConfigException e) {
+            if (!e.mayBeOutage()) {
+                throw MetadataComponent.misconfigured(e);
+            }
+            LOG.warning("the node starts although Postgres refuses the ledger of the lake: " + e.getMessage());
+        } catch (IOException e) {
+            LOG.warning("the node starts although the ledger of the lake is out of reach: " + e.getMessage());
+        }
+    }
+
+    Lake lake() {
+        return lake;
+    }
+
+    void start() {
+        wiring.loops().start(COMMIT, committer);
+    }
+
+    void stop() throws IOException {
+        if (wiring.loops().stop(COMMIT, wiring.stopTimeout())) {
+            committer.stop();
+            lake.tables().close();
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package io.openwit.node;
+
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectStores;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.objects.ObjectsRefusedException;
+import io.openwit.process.CommandException;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The buckets and directories of objects that the components of this process share.
+final class ObjectsComponent {
+    private static final Logger LOG = Logger.getLogger(ObjectsComponent.class.getName());
+
+    private final Wiring wiring;
+
+    /// Null until a component needs it.
+    private @Nullable ObjectStore store;
+
+    ObjectsComponent(Wiring wiring) {
+        this.wiring = wiring;
+    }
+
+    /// Tries the place that a key names. The start goes on if the store is only away.
+    ///
+    /// @throws CommandException the store refuses this node
+    ObjectStore open(ConfigKey<Optional<ObjectUrl>> key) throws CommandException {
+        if (store == null) {
+            store = new ObjectStores(LakeRules.buckets(wiring.config()), wiring.telemetry().metrics());
+        }
+        try {
+            store.probe(wiring.get(key).orElseThrow(), wiring.get(ConfigKeys.NODE_ID_KEY).toString());
+        } catch (ObjectsRefusedException e) {
+            throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
+        } catch (IOException e) {
+            LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());
+        }
+        return store;
+    }
+
+    void stop() {
+        if (store != null) {
+            store.close();
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.disk.Disk;
+import io.openwit.parquet.ParquetSchema;
+import io.openwit.storage.files.BatchEncoder.Encoded;
+import io.openwit.storage.files.BatchFilter;
+import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.Drafts;
+import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.RiskyWork;
+import io.openwit.storage.files.Store;
+import io.openwit.telemetry.Alarm;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Makes a Parquet file on this disk of each tenant, signal and day of a landing file.
+///
+/// The batches get their bits in [BatchFilter]; then the files are written in `tmp/`, forced and renamed. If the landing
+/// file is still there at the next start, `StorageRecovery` leaves out those of its batches that are in Parquet.
+public final class LocalConversion implements Conversion {
+    private final Store store;
+    private final Disk disk;
+
+    /// The Parquet files of the landing file that is next. A failed attempt may have left some of them on the disk, so
+    /// the next attempt uses the same names.
+    private final Map<DayPartition, Path> targets = new HashMap<>();
+
+    public LocalConversion(Store store) {
+        this.store = store;
+        disk = store.layout.disk();
+    }
+
+    @Override
+    public Stream<String> works(LandedFile landing) {
+        return LandedBatch.byPartition(landing.batches()).keySet().stream()
+                .map(partition -> RiskyWork.conversion(landing, partition));
+    }
+
+    @Override
+    public List<ParquetFile> write(LandedFile landing, LandedParts parts) throws IOException {
+        Map<DayPartition, List<LandedBatch>> groups = LandedBatch.byPartition(landing.batches());
+        BatchFilter.Additions bits = store.filter.additions();
+        for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
+            BatchRanges names = new BatchRanges();
+            group.getValue().forEach(batch -> batch.names().forEach(names::add));
+            bits.add(names, group.getKey().day());
+        }
+        bits.save();
+        List<ParquetFile> files = new ArrayList<>();
+        try (Drafts drafts = new Drafts(disk, store.layout.temporary(), groups.size())) {
+            for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
+                DayPartition partition = group.getKey();
+                Path file = targetOf(partition);
+                Optional<Encoded> encoded = parts.write(
+                        RiskyWork.conversion(landing, partition), ParquetSchema.of(partition.signal()),
+                        group.getValue(), () -> drafts.of(file));
+                if (encoded.isEmpty()) {
+                    drafts.remove(file);
+                } else {
+                    files.add(ParquetFile.of(file, partition, encoded.get().footer(), encoded.get().batches()));
+                }
+            }
+            drafts.publish();
+        }
+        finish(files);
+        return files;
+    }
+
+    private Path targetOf(DayPartition partition) throws IOException {
+        Path known = targets.get(partition);
+        Path file = known != null ? known : store.parquet.reserve(partition);
+        targets.put(partition, file);
+        return file;
+    }
+
+    @Override
+    public void abandon() throws IOException {
+        finish(List.of());
+    }
+
+    /// A failed attempt may have written a file for batches that have turned out to be damaged since.
+    private void finish(List<ParquetFile> written) throws IOException {
+        Set<Path> unused = new HashSet<>(targets.values());
+        written.forEach(file -> unused.remove(file.path()));
+        for (Path file : unused) {
+            if (disk.exists(Layout.directoryOf(file))) {
+                disk.delete(file);
+                disk.syncDirectory(Layout.directoryOf(file));
+            }
+        }
+        unused.forEach(store.catalogue::abandon);
+        targets.clear();
+    }
+
+    @Override
+    public Alarm alarmOf(IOException failure) {
+        return Alarm.STORAGE_PARQUET_FAILED;
+    }
+}
