@@ -55,6 +55,7 @@ public final class Main implements Runnable {
             WalCommand.class,
             ArchiveCommand.class,
             BackupCommand.class,
+            LakeCommand.class,
             BenchCommand.class,
             DeadletterCommand.class,
             EraseCommand.class,
