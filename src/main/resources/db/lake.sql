@@ -10,6 +10,8 @@ create table if not exists openwit_lake (
     -- The warehouse and the namespace.
     name     text    not null,
     number   bigint  not null default 0,
+    -- The number at which the last repair began. It is above all publishes that the ledger has lost.
+    repaired bigint  not null default 0,
     -- Why this ledger is known to be older than the tables or a node; null while it is not.
     set_back text
 );
@@ -54,4 +56,14 @@ create table if not exists openwit_lake_lease (
     one     boolean     primary key default true check (one),
     holder  text        not null,
     ends_at timestamptz not null
+);
+
+-- How far each storage node has come. A batch without a claim is not lost while a running node may still publish it.
+create table if not exists openwit_lake_nodes (
+    node            text        primary key,
+    -- The first and the last of the node's reports without a long pause between them.
+    heard_since     timestamptz not null,
+    seen_at         timestamptz not null,
+    -- The node has published all batches that it took before this time.
+    published_until timestamptz not null
 );

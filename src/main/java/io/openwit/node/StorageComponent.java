@@ -81,6 +81,7 @@ final class StorageComponent {
         wiring.loops().start("storage-parquet", storage.converter());
         wiring.loops().start("storage-keeper", storage.keeper());
         wiring.loops().start("storage-scrub", storage.scrub());
+        storage.lakeWatch().ifPresent(watch -> wiring.loops().start("lake-watch", watch));
         wiring.loops().start("storage-watch", component.new Watch());
         wiring.loops().start("storage-access", new AccessWatch(wiring.clocks(), storage::checkAccess));
         storage.startInside(component.streams);
@@ -153,6 +154,7 @@ final class StorageComponent {
         boolean ended = wiring.loops().stop("storage-lander", wiring.stopTimeout())
                 & wiring.loops().stop("storage-parquet", wiring.stopTimeout())
                 & wiring.loops().stop("storage-keeper", wiring.stopTimeout())
+                & wiring.loops().stop("lake-watch", wiring.stopTimeout())
                 & wiring.loops().stop("storage-scrub", wiring.stopTimeout());
         if (ended) {
             storage.close();

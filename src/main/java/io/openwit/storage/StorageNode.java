@@ -13,6 +13,7 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.lake.LakeConversion;
+import io.openwit.storage.lake.LakeWatch;
 import io.openwit.storage.maintenance.Conversion;
 import io.openwit.storage.maintenance.Converter;
 import io.openwit.storage.maintenance.LocalConversion;
@@ -51,6 +52,7 @@ public final class StorageNode implements AutoCloseable {
     private final Errands keeper;
     private final Scrub scrub;
     private final Store store;
+    private final Optional<LakeWatch> watch;
     private final SharedSenders shared;
     private final FlightServers servers;
     private final Executor executor;
@@ -86,15 +88,24 @@ public final class StorageNode implements AutoCloseable {
             opened.push(allocator);
             SqlStore sql = new SqlStore(store, copies, allocator, queryThreads);
             opened.push(sql);
+            Conversion conversion;
+            Optional<LakeWatch> watch = Optional.empty();
+            if (lake.isPresent()) {
+                LakeConversion publishing = new LakeConversion(store, lake.get(), random, executor);
+                conversion = publishing;
+                watch = LakeWatch.of(store, lake.get(), publishing);
+                watch.ifPresent(store.known::publishTo);
+            } else {
+                conversion = new LocalConversion(store);
+                LakeWatch.warnOfFormerLake(store);
+            }
             Lander lander = new Lander(store, random);
             opened.push(lander);
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
             FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
-            Conversion conversion = lake.isPresent()
-                    ? new LakeConversion(store, lake.get(), random, executor)
-                    : new LocalConversion(store);
-            return new StorageNode(opened, store, conversion, copies, lander, sql, shared, servers, executor);
+            watch.ifPresent(its -> its.afterEachReport(lander::checkSettledInLake));
+            return new StorageNode(opened, store, conversion, watch, copies, lander, sql, shared, servers, executor);
         } catch (IOException | RuntimeException e) {
             closeAll(opened, e);
             throw e;
@@ -116,6 +127,7 @@ public final class StorageNode implements AutoCloseable {
             Deque<AutoCloseable> opened,
             Store store,
             Conversion conversion,
+            Optional<LakeWatch> watch,
             LandedCopies copies,
             Lander lander,
             SqlStore sql,
@@ -124,6 +136,7 @@ public final class StorageNode implements AutoCloseable {
             Executor executor) {
         this.opened = opened;
         this.store = store;
+        this.watch = watch;
         this.lander = lander;
         this.sql = sql;
         converter = new Converter(store, conversion, converted -> {
@@ -191,6 +204,11 @@ public final class StorageNode implements AutoCloseable {
     /// Checks the files that no query reads. Runs on the thread `storage-scrub`.
     public Stepper scrub() {
         return scrub;
+    }
+
+    /// Reports to the ledger of the lake. Runs on the thread `lake-watch`; empty without a lake.
+    public Optional<LakeWatch> lakeWatch() {
+        return watch;
     }
 
     public SqlQuery sql() {

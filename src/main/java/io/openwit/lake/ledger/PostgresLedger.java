@@ -7,6 +7,7 @@ import io.openwit.handoff.Backlog;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.model.BatchId;
+import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import java.io.IOException;
 import java.sql.Connection;
@@ -99,14 +100,20 @@ public final class PostgresLedger implements Ledger {
         var _ = value(connection, String.class, """
                 select set_config('synchronous_commit', 'on', true)
                 where current_setting('synchronous_commit') = 'off'""");
-        Optional<String> known = value(connection, String.class, "select set_back from openwit_lake for update");
-        long last = value(connection, Long.class, "select number from openwit_lake_publishers where node = ?",
-                publication.node().toString()).orElse(0L);
-        if (known.isEmpty() && last < publication.previous()) {
-            noteSetBack(connection, "the ledger lacks publish " + publication.previous() + " of " + publication.node());
-            return setBack(connection);
-        }
-        return known;
+        var _ = value(connection, Long.class, "select number from openwit_lake for update");
+        return checkPrevious(connection, publication.node(), publication.previous());
+    }
+
+    /// Notes that the ledger is set back if it lacks the previous publish of a node.
+    ///
+    /// @return why the ledger is set back
+    static Optional<String> checkPrevious(Connection connection, NodeId node, long previous) throws SQLException {
+        update(connection, """
+                update openwit_lake set set_back = ?
+                where set_back is null
+                  and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
+                "the ledger lacks publish " + previous + " of " + node, previous, node.toString());
+        return setBack(connection);
     }
 
     @Override
@@ -144,13 +151,13 @@ public final class PostgresLedger implements Ledger {
     }
 
     /// @param check gives the reason why the ledger is set back; what it writes is committed
-    private <T> T unlessSetBack(MetadataDatabase.Query<Optional<String>> check, MetadataDatabase.Query<T> query)
+    <T> T unlessSetBack(MetadataDatabase.Query<Optional<String>> check, MetadataDatabase.Query<T> query)
             throws IOException {
         Checked<T> checked = transaction(connection -> {
             Optional<String> setBack = check.run(connection);
             return new Checked<>(setBack, setBack.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
         });
-        return checked.result.orElseThrow(() -> new LakeSetBackException(checked.setBack.orElseThrow()));
+        return checked.result.orElseThrow(() -> new LakeSetBackException(checked.setBack.orElseThrow(), true));
     }
 
     private void change(MetadataDatabase.Change change) throws IOException {
@@ -160,7 +167,7 @@ public final class PostgresLedger implements Ledger {
         });
     }
 
-    private <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {
+    <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {
         try {
             prepare();
             return database.changeAndAsk(query);

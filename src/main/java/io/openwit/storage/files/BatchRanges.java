@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Map.Entry;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /// A set of batch ids, stored as ranges of consecutive sequence numbers. Each Parquet file lists its batches in this
 /// form. Not thread-safe.
@@ -113,6 +115,12 @@ public final class BatchRanges {
         List<Range> all = new ArrayList<>();
         runs.forEach((run, ranges) -> ranges.forEach((first, last) -> all.add(new Range(run, first, last))));
         return all;
+    }
+
+    /// Each id of the set.
+    public Stream<BatchId> ids() {
+        return ranges().stream().flatMap(range -> LongStream.rangeClosed(range.first, range.last).mapToObj(
+                sequence -> new BatchId(range.run.node(), range.run.incarnation(), range.run.epoch(), sequence)));
     }
 
     /// For each run, one range from its first to its last batch.

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -218,6 +219,11 @@ public final class Catalogue {
     public synchronized void publishAge() {
         long nanos = pending.isEmpty() ? 0 : clocks.monotonicNanos() - pending.firstEntry().getValue().openedNanos();
         metrics.storagePendingSeconds.set(nanos / 1e9);
+    }
+
+    /// When the oldest landing file was opened, or was found by this start; empty if all are converted.
+    public synchronized OptionalLong oldestOpenedNanos() {
+        return pending.values().stream().mapToLong(LandedFile::openedNanos).findFirst();
     }
 
     private void countPending(List<LandedBatch> batches) {

@@ -28,6 +28,8 @@ public final class KnownBatches {
     /// The number of the landing file of each name. A name leaves only after its Parquet file has become visible.
     private final Map<BatchId, Long> landed = new ConcurrentHashMap<>();
 
+    private volatile Optional<PublishedBatches> published = Optional.empty();
+
     /// Whether storage had a batch before.
     public enum Copy {
         /// The batch is new.
@@ -53,6 +55,21 @@ public final class KnownBatches {
         this.parquet = parquet;
         this.filter = filter;
         this.quarantine = quarantine;
+    }
+
+    /// Says that converted batches are in a lake. Only [#published] knows them then. Call this before batches land.
+    public void publishTo(PublishedBatches lake) {
+        published = Optional.of(lake);
+    }
+
+    /// Empty without a lake.
+    public Optional<PublishedBatches> published() {
+        return published;
+    }
+
+    /// Whether a landing file has the batch. Reads nothing.
+    public boolean isLanded(BatchId name) {
+        return landed.containsKey(name);
     }
 
     /// @throws IOException a file cannot be read, so the answer is unknown
@@ -88,12 +105,15 @@ public final class KnownBatches {
         }
     }
 
-    /// Whether batches of all these names are stored.
+    /// Whether batches of all these names are stored. With a lake, this waits for Postgres.
     boolean hasAll(DayPartition partition, BatchRanges names) throws IOException {
         BatchRanges stored = new BatchRanges();
         landed.keySet().stream().filter(names::contains).forEach(stored::add);
         try (Catalogue.View view = catalogue.view(partition::equals)) {
             stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
+        }
+        if (published.isPresent()) {
+            published.get().claimed(names.ids().filter(name -> !stored.contains(name)).toList()).forEach(stored::add);
         }
         return stored.containsAll(names);
     }

@@ -71,6 +71,10 @@ public final class LakeConversion implements Conversion {
         metrics = store.telemetry.metrics().lake;
     }
 
+    LastPublish last() {
+        return last;
+    }
+
     @Override
     public Stream<String> works(LandedFile landing) {
         return byPartition(landing.batches()).keySet().stream().map(partition -> work(landing, partition));

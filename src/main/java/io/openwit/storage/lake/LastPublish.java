@@ -28,6 +28,10 @@ final class LastPublish {
         return new LastPublish(store.layout.disk(), file, number);
     }
 
+    static boolean exists(Store store) throws IOException {
+        return store.layout.disk().exists(store.layout.root().resolve(KIND));
+    }
+
     /// 0 before the first publish.
     long number() {
         return number;

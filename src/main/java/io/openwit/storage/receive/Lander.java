@@ -69,6 +69,7 @@ public final class Lander implements Stepper, AutoCloseable {
 
     private final Retention retention;
     private final LostBatches lost;
+    private final Optional<LostInLake> lostInLake;
     private final Landings landings;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
@@ -123,6 +124,7 @@ public final class Lander implements Stepper, AutoCloseable {
         senders = Senders.open(store.layout, store.quarantine, "senders");
         started = Senders.open(store.layout, store.quarantine, "started");
         lost = new LostBatches(known, senders, retention, telemetry);
+        lostInLake = known.published().map(lake -> new LostInLake(known, lake, telemetry.alarms()));
         landings = new Landings(store, random);
     }
 
@@ -223,6 +225,12 @@ public final class Lander implements Stepper, AutoCloseable {
     /// The nodes that have ever sent batches to this storage. Called by the lander's thread.
     public Set<NodeId> senders() {
         return senders.names();
+    }
+
+    /// Looks in the lake for the batches that senders have named as acknowledged. It waits for Postgres, so any thread
+    /// but the lander's calls it.
+    public void checkSettledInLake() {
+        lostInLake.ifPresent(LostInLake::check);
     }
 
     public boolean poisoned() {
@@ -337,7 +345,9 @@ public final class Lander implements Stepper, AutoCloseable {
         if (metadata.rows() > 0 && retention.drops(partition)) {
             return judgeLate(metadata, partition);
         }
-        metadata.settled().ifPresent(settled -> lost.look(settled, metadata.settledOrigin()));
+        metadata.settled().ifPresent(settled -> lostInLake.ifPresentOrElse(
+                lake -> lake.note(settled, metadata.settledOrigin()),
+                () -> lost.look(settled, metadata.settledOrigin())));
         try {
             return new Stored(copyOf(arrival, inGroup));
         } catch (IOException e) {
@@ -347,6 +357,8 @@ public final class Lander implements Stepper, AutoCloseable {
 
     /// In doubt, a batch counts as erased only if storage has had it. A node that knows the cut sends no batch from
     /// before it, so any other doubtful batch comes from a restored or new disk, and may have new rows.
+    ///
+    /// With a lake, a doubtful batch that was published lands again, and its claim keeps it out of queries and tables.
     private boolean isErased(BatchMetadata metadata) throws IOException {
         if (!erased.covers(metadata.tenant(), metadata.id())) {
             return false;

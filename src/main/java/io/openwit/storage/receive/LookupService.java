@@ -7,10 +7,12 @@ import io.openwit.flight.BatchLookup;
 import io.openwit.flight.BatchLookup.Wanted;
 import io.openwit.model.BatchId;
 import io.openwit.storage.files.KnownBatches;
+import io.openwit.storage.files.PublishedBatches;
 import io.openwit.storage.files.Retention;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -26,9 +28,11 @@ final class LookupService {
         this.retention = retention;
     }
 
-    /// Names this start of storage in each answer.
+    /// Names this start of storage in each answer. A repair of the lake changes the name too, so that senders search
+    /// for lost rows.
     String start() {
-        return start;
+        long repair = known.published().map(PublishedBatches::repair).orElse(0L);
+        return repair == 0 ? start : start + "-" + repair;
     }
 
     /// Serves a call whose sender has access.
@@ -52,7 +56,7 @@ final class LookupService {
             return Status.UNAVAILABLE.withDescription(e.getMessage());
         }
         call.sendHeaders(new Metadata());
-        call.sendMessage(BatchLookup.encode(new BatchLookup.Answer(start, missing)));
+        call.sendMessage(BatchLookup.encode(new BatchLookup.Answer(start(), missing)));
         return Status.OK;
     }
 
@@ -68,6 +72,7 @@ final class LookupService {
         if (!wasComplete || !known.remembersAll()) {
             throw new IOException("storage is rebuilding its index of batches");
         }
-        return missing;
+        Optional<PublishedBatches> lake = known.published();
+        return lake.isPresent() ? lake.get().missing(missing) : missing;
     }
 }

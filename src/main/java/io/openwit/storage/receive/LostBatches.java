@@ -5,6 +5,7 @@ import io.openwit.storage.files.BatchRanges.Run;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.Retention;
 import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Alarms;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.util.Iterator;
@@ -58,14 +59,18 @@ final class LostBatches {
                     && !hasTaken(settled, origin)
                     && !isDropped(settled, origin)
                     && missing.putIfAbsent(settled, origin) == null) {
-                telemetry.alarms().raise(Alarm.STORAGE_SET_BACK, settled.toString(), "batch " + settled
-                        + " was acknowledged but is missing, and earlier batches may be missing too; if this storage"
-                        + " was restored from an older copy, send the days since then again with"
-                        + " `openwit archive restore`; storage-rows-lost on each ingest node has the command");
+                raise(telemetry.alarms(), settled);
             }
         } catch (IOException e) {
             cannotCheck(settled, e);
         }
+    }
+
+    static void raise(Alarms alarms, BatchId settled) {
+        alarms.raise(Alarm.STORAGE_SET_BACK, settled.toString(), "batch " + settled
+                + " was acknowledged but is missing, and earlier batches may be missing too; if this storage"
+                + " was restored from an older copy, send the days since then again with"
+                + " `openwit archive restore`; storage-rows-lost on each ingest node has the command");
     }
 
     /// Ends the alarm for the batches that storage has taken since. Called after each group of batches.
