@@ -424,6 +424,8 @@ lake:
   namespace: openwit
   # seconds between two commits to a table; other engines see rows only after their commit
   commit_seconds: 60
+  # room on the disk of storage for the files of the lake that queries read; a query that needs more is refused
+  query_cache_bytes: 4GiB
   catalog:
     # address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes
     uri: ""

@@ -451,6 +451,10 @@ public final class ConfigKeys {
     public static final ConfigKey<Integer> LAKE_COMMIT_SECONDS = key(
             "lake.commit_seconds", integer(1, 1_800), 60,
             "seconds between two commits to a table; other engines see rows only after their commit");
+    public static final ConfigKey<Long> LAKE_QUERY_CACHE = key(
+            "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
+            "room on the disk of storage for the files of the lake that queries read; a query that needs more is"
+                    + " refused");
     public static final ConfigKey<Optional<URI>> LAKE_CATALOG = key(
             "lake.catalog.uri", optional(HTTP_URL), Optional.empty(),
             "address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes");

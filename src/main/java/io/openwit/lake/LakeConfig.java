@@ -9,12 +9,14 @@ import java.util.Optional;
 
 /// The section `lake` of the configuration.
 ///
+/// @param queryCacheBytes room on the disk for the files that queries read
 /// @param catalog of a REST catalog; empty for the JDBC catalog in Postgres
 /// @param catalogProperties for Iceberg's REST client; they may be secret
 public record LakeConfig(
         ObjectUrl warehouse,
         String namespace,
         Duration commitEvery,
+        long queryCacheBytes,
         Optional<URI> catalog,
         Map<String, String> catalogProperties) {
     public LakeConfig {
@@ -23,7 +25,7 @@ public record LakeConfig(
 
     /// The defaults.
     public static LakeConfig of(ObjectUrl warehouse) {
-        return new LakeConfig(warehouse, "openwit", Duration.ofSeconds(60), Optional.empty(), Map.of());
+        return new LakeConfig(warehouse, "openwit", Duration.ofSeconds(60), 4L << 30, Optional.empty(), Map.of());
     }
 
     /// The directory of the three tables.

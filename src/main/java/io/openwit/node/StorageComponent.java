@@ -84,6 +84,7 @@ final class StorageComponent {
         storage.lakeWatch().ifPresent(watch -> wiring.loops().start("lake-watch", watch));
         wiring.loops().start("storage-watch", component.new Watch());
         wiring.loops().start("storage-access", new AccessWatch(wiring.clocks(), storage::checkAccess));
+        storage.lakeCache().ifPresent(cache -> wiring.loops().start("lake-cache", cache));
         storage.startInside(component.streams);
         wiring.doors().open("flight", ConfigKeys.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
@@ -142,7 +143,7 @@ final class StorageComponent {
     /// @param members empty if this node belongs to no cluster
     SqlAnswers queries(Optional<Supplier<ClusterView>> members) {
         OtherStorage others = new OtherStorage(wiring.get(ConfigKeys.NODE_ID_KEY), members, storage::otherEndpoints);
-        return new SqlAnswers(storage.sql(), others::warning);
+        return new SqlAnswers(storage.sql(), storage.lakeCache().isPresent() ? Optional::empty : others::warning);
     }
 
     /// Closes the door, ends the threads, and closes the files.
@@ -151,6 +152,7 @@ final class StorageComponent {
         streams.shutdown();
         wiring.loops().stop("storage-access", wiring.stopTimeout());
         wiring.loops().stop("storage-watch", wiring.stopTimeout());
+        storage.lakeCache().ifPresent(_ -> wiring.loops().stop("lake-cache", wiring.stopTimeout()));
         boolean ended = wiring.loops().stop("storage-lander", wiring.stopTimeout())
                 & wiring.loops().stop("storage-parquet", wiring.stopTimeout())
                 & wiring.loops().stop("storage-keeper", wiring.stopTimeout())

@@ -3,6 +3,7 @@ package io.openwit.storage;
 import io.grpc.ManagedChannel;
 import io.openwit.disk.Disk;
 import io.openwit.lake.Lake;
+import io.openwit.lake.scan.LakeCache;
 import io.openwit.model.Clocks;
 import io.openwit.model.Erased;
 import io.openwit.model.Errands;
@@ -23,6 +24,7 @@ import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.Lander;
 import io.openwit.storage.receive.SharedSenders;
+import io.openwit.storage.sql.LakeReader;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
@@ -86,7 +88,10 @@ public final class StorageNode implements AutoCloseable {
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            SqlStore sql = new SqlStore(store, copies, allocator, queryThreads);
+            Optional<LakeReader> reader = lake.isPresent()
+                    ? Optional.of(new LakeReader(store, copies, lake.get(), executor))
+                    : Optional.empty();
+            SqlStore sql = new SqlStore(store, copies, reader, allocator, queryThreads);
             opened.push(sql);
             Conversion conversion;
             Optional<LakeWatch> watch = Optional.empty();
@@ -213,6 +218,11 @@ public final class StorageNode implements AutoCloseable {
 
     public SqlQuery sql() {
         return sql;
+    }
+
+    /// The files of the lake that queries have downloaded; empty without a lake. Runs on the thread `lake-cache`.
+    public Optional<LakeCache> lakeCache() {
+        return sql.lake().map(LakeReader::cache);
     }
 
     /// HOST:PORT of the other endpoints that the senders of this storage have.

@@ -214,6 +214,11 @@ public enum Alarm {
             "Published files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
                     + " other engines do not see the newest ones.",
             "Bring back Postgres, the bucket or the catalog, as the alarm says."),
+    LAKE_FILE_DAMAGED(
+            "lake-file-damaged",
+            "A query has found a file of the lake missing or damaged. Queries that need it fail.",
+            "Put the object back from a version or a copy of the bucket. The alarm ends when a query has read it, or"
+                    + " when queries have not needed it for a day."),
     LAKE_PUBLISH_FAILED(
             "lake-publish-failed",
             "Storage cannot move landed rows to the lake, and tries again. It accepts nothing more once a million rows"

@@ -14,6 +14,8 @@ public final class LakeMetrics {
     public final Counter batches;
     public final Counter filesPublished;
     public final Counter conflicts;
+    public final Gauge cacheBytes;
+    public final Counter cacheReads;
 
     public final Gauge committer;
     public final Counter commits;
@@ -37,6 +39,12 @@ public final class LakeMetrics {
                 "openwit_lake_conflicts_total", "attempts",
                 "Publishes that began again, because another node had claimed one of their batches");
 
+        cacheBytes = all.gauge(
+                "openwit_lake_cache_bytes", "bytes",
+                "Files of the lake that this node keeps or downloads for queries, up to `lake.query_cache_bytes`");
+        cacheReads = all.counter(
+                "openwit_lake_cache_reads_total", "files", "Files of the lake that queries have needed",
+                new Label("result", "`cached` or `downloaded`"));
         committer = all.gauge(
                 "openwit_lake_committer", "0 or 1", "Whether this node holds the lease to commit to the tables");
         commits = all.counter("openwit_lake_commits_total", "commits", "Appends of published files to a table", TABLE);

@@ -35,6 +35,7 @@ public final class LakeRules {
                 config.get(ConfigKeys.LAKE_WAREHOUSE).orElseThrow(),
                 config.get(ConfigKeys.LAKE_NAMESPACE),
                 Duration.ofSeconds(config.get(ConfigKeys.LAKE_COMMIT_SECONDS)),
+                config.get(ConfigKeys.LAKE_QUERY_CACHE),
                 config.get(ConfigKeys.LAKE_CATALOG),
                 config.all(ConfigKeys.LAKE_CATALOG_PROPERTIES));
     }

@@ -24,7 +24,7 @@ final class ClaimTable {
 
     private final Connection connection;
 
-    private record Page(String run, long number) {
+    record Page(String run, long number) {
         static Page of(BatchId name) {
             return new Page(BatchRanges.Run.of(name).toString(), name.sequence() >> PAGE_SHIFT);
         }
@@ -36,7 +36,7 @@ final class ClaimTable {
         this.connection = connection;
     }
 
-    private static int bitOf(BatchId name) {
+    static int bitOf(BatchId name) {
         return (int) (name.sequence() & (1 << PAGE_SHIFT) - 1);
     }
 

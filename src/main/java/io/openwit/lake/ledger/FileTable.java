@@ -71,7 +71,7 @@ final class FileTable {
         }
     }
 
-    private static LakeFile fileOf(Signal signal, ResultSet row) throws SQLException {
+    static LakeFile fileOf(Signal signal, ResultSet row) throws SQLException {
         return new LakeFile(
                 new LakePartition(signal, row.getObject("day", LocalDate.class), row.getInt("bucket")),
                 ObjectUrl.parse(row.getString("url")),

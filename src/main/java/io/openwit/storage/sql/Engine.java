@@ -125,10 +125,18 @@ final class Engine implements AutoCloseable {
     /// @param files the files with the rows that the query may see
     /// @param needed the view may leave out rows with other times
     String viewStatement(Signal signal, Map<Path, FileTimes> files, NeededTimes needed) {
-        ParquetRows rows = new ParquetRows(signal, requireNonNull(columns.get(signal)));
+        return viewStatement(signal, rows(signal).queries(files, needed));
+    }
+
+    ParquetRows rows(Signal signal) {
+        return new ParquetRows(signal, requireNonNull(columns.get(signal)));
+    }
+
+    /// @param queries of [#rows]; the view has the rows of all
+    String viewStatement(Signal signal, List<String> queries) {
         List<String> parts = new ArrayList<>();
-        parts.add(rows.none(shape(signal)));
-        parts.addAll(rows.queries(files, needed));
+        parts.add(rows(signal).none(shape(signal)));
+        parts.addAll(queries);
         // Storage has whole numbers only in `value_int`.
         String seen = signal == Signal.METRICS ? "* replace (coalesce(value, value_int::double) as value)" : "*";
         // A secure view. With an ordinary view the engine can reveal facts about rows that the view filters out.
@@ -140,7 +148,7 @@ final class Engine implements AutoCloseable {
         return SCHEMA + "." + signal.label();
     }
 
-    private static String text(String value) {
+    static String text(String value) {
         return "'" + value.replace("'", "''") + "'";
     }
 

@@ -74,6 +74,7 @@ public final class LandedCopies implements AutoCloseable {
         private final int end;
         private final long rows;
         private final FileTimes times;
+        private final List<LandedBatch> written;
         private final Set<DayPartition> leftOut;
 
         /// The queries that read it, and one for [#copies] while it is there.
@@ -81,12 +82,15 @@ public final class LandedCopies implements AutoCloseable {
 
         /// @param first the first of the batches of its [Key] that it covers
         /// @param leftOut the partitions of those batches that could not be written
-        private Copy(Path file, int first, int end, long rows, FileTimes times, Set<DayPartition> leftOut) {
+        private Copy(
+                Path file, int first, int end, long rows, FileTimes times, List<LandedBatch> written,
+                Set<DayPartition> leftOut) {
             this.file = file;
             this.first = first;
             this.end = end;
             this.rows = rows;
             this.times = times;
+            this.written = written;
             this.leftOut = Set.copyOf(leftOut);
         }
 
@@ -97,6 +101,11 @@ public final class LandedCopies implements AutoCloseable {
 
         boolean lacksRowsOf(Predicate<DayPartition> partitions) {
             return leftOut.stream().anyMatch(partitions);
+        }
+
+        LandedPart asPart(Signal signal) {
+            return new LandedPart(signal, file, times,
+                    written.stream().map(batch -> new LandedPart.Named(batch.id(), batch.origin())).toList());
         }
 
         Path file() {
@@ -202,12 +211,12 @@ public final class LandedCopies implements AutoCloseable {
         Optional<Encoded> written = writeCarefully(landing, landed, fresh, file);
         Optional<ParquetFooter> footer = written.map(Encoded::footer);
         FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());
-        Set<DayPartition> leftOut = fresh.stream()
-                .filter(batch -> written.isEmpty() || !written.get().batches().contains(batch.id()))
-                .map(LandedBatch::partition)
-                .collect(toSet());
+        Predicate<LandedBatch> isWritten = batch -> written.isPresent() && written.get().batches().contains(batch.id());
+        Set<DayPartition> leftOut =
+                fresh.stream().filter(isWritten.negate()).map(LandedBatch::partition).collect(toSet());
         drop(held.subList(kept, held.size()));
-        held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times, leftOut));
+        held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times,
+                fresh.stream().filter(isWritten).toList(), leftOut));
     }
 
     /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.

@@ -1,7 +1,9 @@
 package io.openwit.storage.sql;
 
+import io.openwit.model.Signal;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.LandedBatch;
+import java.time.LocalDate;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,18 +31,24 @@ public record NeededTimes(Map<String, Period> periods) {
         periods = Map.copyOf(periods);
     }
 
-    /// Whether the partition may have needed rows. None of its rows is younger than its day, by the time that
-    /// `NewestTime` looks at.
+    /// Whether the partition may have needed rows.
     boolean mayBeIn(DayPartition partition) {
+        return !firstDay(partition.signal()).isAfter(partition.day());
+    }
+
+    /// The first day whose batches may have needed rows. No row is younger than the day of its batch, by the time that
+    /// `NewestTime` looks at.
+    LocalDate firstDay(Signal signal) {
         List<String> columns =
-                switch (partition.signal()) {
+                switch (signal) {
                     case LOGS -> List.of("time", ParquetRows.EVENT_TIME);
                     case TRACES -> List.of("start_time");
                     case METRICS -> List.of("time");
                 };
-        return columns.stream()
-                .map(column -> periods.getOrDefault(column, Period.ALWAYS))
-                .noneMatch(period -> LandedBatch.dayOf(period.from).isAfter(partition.day()));
+        return LandedBatch.dayOf(columns.stream()
+                .mapToLong(column -> periods.getOrDefault(column, Period.ALWAYS).from)
+                .max()
+                .orElseThrow());
     }
 
     /// What two parts of a query need together.

@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import io.openwit.model.Signal;
 import io.openwit.parquet.FileTimes;
 import io.openwit.parquet.FileTimes.Range;
+import io.openwit.parquet.TableColumn;
 import io.openwit.storage.sql.NeededTimes.Period;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,8 @@ import java.util.StringJoiner;
 /// UTC and are converted. The engine can use a file's statistics for a condition on a converted time only if the
 /// conversion consists of functions that it knows as monotonic, and if the query has no other condition of that kind.
 /// Therefore the limits that [TimeFilters] has found are also applied to the times as they are in the file.
+///
+/// Files of the lake have their times as numbers, and are converted by [LakeColumns].
 final class ParquetRows {
     /// A column of the view of logs: `time`, or `observed_time` if the record has no time.
     static final String EVENT_TIME = "event_time";
@@ -27,6 +30,7 @@ final class ParquetRows {
 
     private final Signal signal;
     private final Map<String, String> types;
+    private final boolean isOfLake;
 
     /// What the columns of a file are in the view. Files with the same form are read together.
     ///
@@ -39,8 +43,18 @@ final class ParquetRows {
 
     /// @param types of the view's columns by name, in their order, without [#EVENT_TIME]
     ParquetRows(Signal signal, Map<String, String> types) {
+        this(signal, types, false);
+    }
+
+    private ParquetRows(Signal signal, Map<String, String> types, boolean isOfLake) {
         this.signal = signal;
         this.types = types;
+        this.isOfLake = isOfLake;
+    }
+
+    /// The same for files of the lake.
+    ParquetRows ofLake() {
+        return new ParquetRows(signal, types, true);
     }
 
     /// A query with the columns of the others.
@@ -52,7 +66,7 @@ final class ParquetRows {
 
     /// @param files files of the signal
     /// @return queries whose results together have all rows that are needed, and maybe others; none if no file has such
-    ///     rows
+    ///     rows. Each ends with a condition, to which the caller may add
     List<String> queries(Map<Path, FileTimes> files, NeededTimes needed) {
         Map<Form, List<Path>> forms = new LinkedHashMap<>();
         files.forEach((file, times) -> {
@@ -63,8 +77,8 @@ final class ParquetRows {
         List<String> queries = new ArrayList<>();
         forms.forEach((form, alike) -> {
             if (form.apart()) {
-                queries.add(query(form, TIME, alike, needed) + " and time is not null");
-                queries.add(query(form, OBSERVED_TIME, alike, needed) + " and time is null");
+                queries.add(query(form, TIME, alike, needed) + " and " + stored(TIME) + " is not null");
+                queries.add(query(form, OBSERVED_TIME, alike, needed) + " and " + stored(TIME) + " is null");
             } else {
                 String eventTime = form.eventTimes().size() == 1 ? form.eventTimes().getFirst() : "";
                 queries.add(query(form, eventTime, alike, needed));
@@ -129,7 +143,7 @@ final class ParquetRows {
         }
         StringBuilder query = new StringBuilder("select " + columns + " from read_parquet(" + Engine.list(files)
                 + ", hive_partitioning = false) where true");
-        if (form.zoned()) {
+        if (form.zoned() || isOfLake) {
             needed.periods().forEach((column, period) -> {
                 String source = column.equals(EVENT_TIME) ? eventTime : column;
                 if (!source.isEmpty()) {
@@ -140,14 +154,23 @@ final class ParquetRows {
         return query.toString();
     }
 
-    private static String condition(String column, String comparison, long nanos) {
+    /// The name of a time in the file.
+    private String stored(String column) {
+        return isOfLake ? column + TableColumn.NANOS_SUFFIX : column;
+    }
+
+    private String condition(String column, String comparison, long nanos) {
         // The engine has no finite times at the ends.
         return nanos <= -Long.MAX_VALUE || nanos == Long.MAX_VALUE
                 ? ""
-                : " and " + column + " " + comparison + " make_timestamp_ns(" + nanos + ")::timestamptz_ns";
+                : " and " + stored(column) + " " + comparison + " "
+                        + (isOfLake ? Long.toString(nanos) : "make_timestamp_ns(" + nanos + ")::timestamptz_ns");
     }
 
-    private static String converted(Form form, String name, String type) {
+    private String converted(Form form, String name, String type) {
+        if (isOfLake) {
+            return (type.equals(TIME_TYPE) ? utc(form, name) : LakeColumns.of(signal, name)) + " as " + name;
+        }
         if (!form.zoned() || !type.contains(TIME_TYPE)) {
             return name;
         }
@@ -156,7 +179,10 @@ final class ParquetRows {
 
     /// The expression for a time in UTC without a zone. A cast alone would take ten times as long, and the engine would
     /// read the whole file for each condition on the time.
-    private static String utc(Form form, String column) {
+    private String utc(Form form, String column) {
+        if (isOfLake) {
+            return LakeColumns.time(stored(column), form.finite());
+        }
         if (!form.zoned()) {
             return column;
         }

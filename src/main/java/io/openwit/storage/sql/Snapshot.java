@@ -5,6 +5,7 @@ import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
 import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toSet;
 
+import io.opentelemetry.sdk.metrics.View;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.parquet.FileTimes;
@@ -15,6 +16,7 @@ import io.openwit.storage.files.Store;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,8 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The files that one query reads. They have each row once that was acknowledged before, and are kept until the
@@ -33,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The smallest files are verified whole, up to [#WHOLE_CHECK_BYTES] together. In the others the large pages are
 /// skipped, because the engine verifies those that it reads by the checksums of zstd.
-public final class Snapshot implements AutoCloseable {
+public final class Snapshot implements QuerySources {
     /// The engine needs about a minute to open this many files, and their names take heap.
     static final int MAX_FILES = 100_000;
 
@@ -44,6 +48,9 @@ public final class Snapshot implements AutoCloseable {
     static final String SET_ASIDE = "the answer may lack rows, because storage has set aside batches that it cannot"
             + " convert; alarm " + Alarm.STORAGE_BATCH_QUARANTINED + " tells the operator how to restore them";
 
+    static final String NOT_IMPORTED = "the answer lacks the rows of Parquet files that storage has from before the"
+            + " lake; `openwit lake import` moves them into it";
+
     private static final Logger LOG = Logger.getLogger(Snapshot.class.getName());
 
     private final Store store;
@@ -51,14 +58,18 @@ public final class Snapshot implements AutoCloseable {
     private final Map<Signal, NeededTimes> needed;
     private final Visible visible;
     private final long deadlineNanos;
+    private final boolean readsParquet;
 
     private final List<ParquetFile> files = new ArrayList<>();
     private final List<ParquetFile> partlyChecked = new ArrayList<>();
     private final Map<Signal, List<LandedCopies.Copy>> landed = new EnumMap<>(Signal.class);
     private Catalogue.@Nullable View view;
+    private boolean leavesOutParquet;
 
     private Snapshot(
-            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos,
+            boolean readsParquet) {
+        this.readsParquet = readsParquet;
         this.store = store;
         this.copies = copies;
         this.needed = needed;
@@ -72,8 +83,19 @@ public final class Snapshot implements AutoCloseable {
     public static Snapshot take(
             Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
             throws QueryFailedException {
+        return take(() -> new Snapshot(store, copies, needed, visible, deadlineNanos, true));
+    }
+
+    /// As [#take], with the landed rows alone, for a node with a lake.
+    public static Snapshot takeLanded(
+            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
+            throws QueryFailedException {
+        return take(() -> new Snapshot(store, copies, needed, visible, deadlineNanos, false));
+    }
+
+    private static Snapshot take(Supplier<Snapshot> empty) throws QueryFailedException {
         while (true) {
-            Snapshot snapshot = new Snapshot(store, copies, needed, visible, deadlineNanos);
+            Snapshot snapshot = empty.get();
             boolean isTaken = false;
             try {
                 snapshot.nanosLeft();
@@ -127,11 +149,23 @@ public final class Snapshot implements AutoCloseable {
         for (TenantId tenant : tenants) {
             for (Map.Entry<Signal, NeededTimes> ofSignal : needed.entrySet()) {
                 for (DayPartition partition : store.layout.partitions(tenant, ofSignal.getKey())) {
-                    if (needs(partition)) {
+                    if (needs(partition) && readsParquet) {
                         add(store.parquet.list(partition, taken), ofSignal.getValue());
+                    } else if (needs(partition) && hasParquet(partition)) {
+                        leavesOutParquet = true;
+                        return;
                     }
                 }
             }
+        }
+    }
+
+    private boolean hasParquet(DayPartition partition) throws IOException {
+        try {
+            return store.layout.disk().list(store.layout.directory(partition)).stream()
+                    .anyMatch(name -> name.endsWith(ParquetFile.SUFFIX));
+        } catch (NoSuchFileException _) {
+            return false;
         }
     }
 
@@ -163,11 +197,8 @@ public final class Snapshot implements AutoCloseable {
         }
     }
 
-    /// Looks for the damaged file after the engine has failed to read one.
-    ///
-    /// @param message of the engine; a file that it names is checked first
-    /// @throws QueryFailedException a file is damaged
-    void findDamage(String message) throws QueryFailedException {
+    @Override
+    public void findDamage(String message) throws QueryFailedException {
         List<ParquetFile> named =
                 files.stream().filter(file -> message.contains(file.path().toString())).toList();
         try {
@@ -210,12 +241,29 @@ public final class Snapshot implements AutoCloseable {
         return left;
     }
 
-    /// A warning if needed rows may be in batches that cannot be converted.
+    /// A warning if needed rows may be in batches that cannot be converted, or in Parquet files that are left out.
+    @Override
     public Optional<String> warning() {
         Predicate<DayPartition> wanted = partition -> needs(partition) && !store.retention.drops(partition);
         boolean lacksRows = !needed.isEmpty() && store.quarantine.mayHaveRowsOf(wanted)
                 || landed.values().stream().flatMap(List::stream).anyMatch(copy -> copy.lacksRowsOf(wanted));
-        return lacksRows ? Optional.of(SET_ASIDE) : Optional.empty();
+        return Stream.of(lacksRows ? SET_ASIDE : "", leavesOutParquet ? NOT_IMPORTED : "")
+                .filter(text -> !text.isEmpty())
+                .reduce((first, second) -> first + "; and " + second);
+    }
+
+    @Override
+    public String viewStatement(Engine engine, Signal signal, NeededTimes times) {
+        return engine.viewStatement(signal, files(signal), times);
+    }
+
+    /// The copies of landed batches that may have needed rows.
+    public List<LandedPart> landedParts() {
+        List<LandedPart> parts = new ArrayList<>();
+        needed.forEach((signal, times) -> landed.getOrDefault(signal, List.of()).stream()
+                .filter(copy -> copy.hasRows() && ParquetRows.isNeeded(copy.times(), times))
+                .forEach(copy -> parts.add(copy.asPart(signal))));
+        return parts;
     }
 
     /// The files with rows of a signal, and the times of each.

@@ -51,6 +51,8 @@ record SqlStatement(
     /// refused.
     private static final Pattern EXPLAIN = Pattern.compile("(?i)^\\s*explain\\s+(?!analyze\\b)");
 
+    private static final Pattern DESCRIBE = Pattern.compile("(?i)^\\s*(describe|desc|show)\\s");
+
     /// @param sql the statement as the user wrote it
     /// @throws QueryFailedException the statement is not valid SQL, uses something that is not allowed, or grows too
     ///     much
@@ -83,6 +85,11 @@ record SqlStatement(
     /// Whether the result is the plan of a query, and not its rows.
     boolean isExplain() {
         return EXPLAIN.matcher(text).find();
+    }
+
+    /// Whether the result is a list of columns, for which no row is read.
+    boolean isDescribe() {
+        return DESCRIBE.matcher(text).find();
     }
 
     /// Which times the statement needs of each view.

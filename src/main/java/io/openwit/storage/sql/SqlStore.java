@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs SQL over the Parquet files and the landing files. Thread-safe.
 ///
-/// Each query reads one [Snapshot], and so sees each row once.
+/// Each query reads one [Snapshot] or [LakeSnapshot], and so sees each row once.
 public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SqlStore.class.getName());
     /// Maximum length of a statement. The engine's parser recurses without a limit, and a stack overflow ends the
@@ -60,6 +60,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Store store;
     private final Metrics metrics;
     private final LandedCopies copies;
+    private final Optional<LakeReader> lake;
     private final StorageConfig config;
     private final Clocks clocks;
     private final BufferAllocator allocator;
@@ -75,7 +76,11 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private boolean closed;
     private Optional<String> loadFailure = Optional.empty();
 
-    public SqlStore(Store store, LandedCopies copies, BufferAllocator allocator, Thread.Builder.OfPlatform threads) {
+    /// @param lake has the rows in place of the Parquet files of the store
+    public SqlStore(
+            Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator,
+            Thread.Builder.OfPlatform threads) {
+        this.lake = lake;
         this.store = store;
         this.copies = copies;
         this.config = store.config;
@@ -86,6 +91,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         metrics = store.telemetry.metrics();
         Stream.concat(Stream.of(OK, ABORTED), Stream.of(Reason.values()).map(SqlStore::label))
                 .forEach(metrics.queries::initLabelValues);
+    }
+
+    public Optional<LakeReader> lake() {
+        return lake;
     }
 
     /// Opens the engine, unless it is open or this store is closed. Queries wait meanwhile.
@@ -158,11 +167,12 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
                 Map<Signal, NeededTimes> limited = statement.needed(connection);
                 statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, NeededTimes.ALL)));
-                try (Snapshot snapshot = Snapshot.take(store, copies, needed, visible, deadline)) {
+                try (QuerySources snapshot = lake.isPresent()
+                        ? lake.get().take(statement, needed, visible, deadline)
+                        : Snapshot.take(store, copies, needed, visible, deadline)) {
                     try {
                         List<String> views = needed.entrySet().stream()
-                                .map(view -> current.viewStatement(
-                                        view.getKey(), snapshot.files(view.getKey()), view.getValue()))
+                                .map(view -> snapshot.viewStatement(current, view.getKey(), view.getValue()))
                                 .toList();
                         createViews(connection, views);
                         if (hasFailed) {
@@ -186,7 +196,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
-    private static void findDamage(Snapshot snapshot, SQLException e) throws QueryFailedException {
+    private static void findDamage(QuerySources snapshot, SQLException e) throws QueryFailedException {
         String message = String.valueOf(e.getMessage());
         if (READ_ERROR.matcher(message).find()) {
             snapshot.findDamage(message);
@@ -238,7 +248,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             DuckDBConnection connection,
             List<String> views,
             SqlStatement query,
-            Snapshot snapshot,
+            QuerySources snapshot,
             long deadline,
             RowSink sink)
             throws SQLException, IOException, QueryFailedException {

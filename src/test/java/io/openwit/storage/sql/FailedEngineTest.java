@@ -11,6 +11,7 @@ import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +23,7 @@ class FailedEngineTest {
         try (Store store = Store.open(new FileDisk(), RunningStorage.config(dir), RunningStorage.CLOCKS, telemetry);
                 LandedCopies copies = new LandedCopies(store);
                 RootAllocator allocator = new RootAllocator();
-                SqlStore sql = new SqlStore(store, copies, allocator, Thread.ofPlatform())) {
+                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
             Path obstacle = Files.createDirectory(dir.resolve("tmp/shape.parquet"));
 
             assertThatThrownBy(sql::openEngine).isInstanceOf(IOException.class);

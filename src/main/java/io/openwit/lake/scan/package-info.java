@@ -1,0 +1,3 @@
+/// Finds the files of the lake that a query needs ([io.openwit.lake.scan.LakeScan]), and keeps copies of them on this
+/// node's disk ([io.openwit.lake.scan.LakeCache]).
+package io.openwit.lake.scan;
