@@ -455,6 +455,10 @@ public final class ConfigKeys {
             "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
             "room on the disk of storage for the files of the lake that queries read; a query that needs more is"
                     + " refused");
+    public static final ConfigKey<MaintainedBy> LAKE_MAINTENANCE = key(
+            "lake.maintenance", choice(MaintainedBy.class), MaintainedBy.INTERNAL,
+            "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
+                    + " or another engine does, and the node only drops old days");
     public static final ConfigKey<Optional<URI>> LAKE_CATALOG = key(
             "lake.catalog.uri", optional(HTTP_URL), Optional.empty(),
             "address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes");

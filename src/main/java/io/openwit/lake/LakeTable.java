@@ -69,6 +69,11 @@ public final class LakeTable {
         return columns;
     }
 
+    /// The id of the partition spec of new files.
+    public int partitionSpecId() {
+        return partitions.specId();
+    }
+
     public long mark() {
         return markOf(table);
     }

@@ -35,6 +35,8 @@ public final class LakeTables implements Closeable {
     /// Spark cannot read the nanosecond times of version 3, and Athena has only version 2.
     private static final Map<String, String> PROPERTIES = Map.of(
             TableProperties.FORMAT_VERSION, "2",
+            // A merge rewrites each manifest that has one of its sources. By default, that would be months of files.
+            TableProperties.MANIFEST_TARGET_SIZE_BYTES, Integer.toString(512 << 10),
             TableProperties.METADATA_DELETE_AFTER_COMMIT_ENABLED, "true");
 
     private final LakeConfig config;

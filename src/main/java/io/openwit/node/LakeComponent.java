@@ -1,13 +1,18 @@
 package io.openwit.node;
 
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.MaintainedBy;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.lake.Committer;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeConfig;
+import io.openwit.lake.ledger.OldClaims;
 import io.openwit.lake.ledger.PostgresLedger;
+import io.openwit.lake.ledger.PostgresOldClaims;
+import io.openwit.lake.maintenance.Maintenance;
 import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.process.CommandException;
+import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.util.logging.Logger;
 
@@ -15,10 +20,12 @@ import java.util.logging.Logger;
 final class LakeComponent {
     private static final Logger LOG = Logger.getLogger(LakeComponent.class.getName());
     private static final String COMMIT = "lake-commit";
+    private static final String MAINTAIN = "lake-maintenance";
 
     private final Wiring wiring;
     private final Lake lake;
     private final Committer committer;
+    private final OldClaims oldClaims;
 
     /// Ends the start if the warehouse or Postgres refuses this node, but not if they are only away.
     ///
@@ -32,6 +39,7 @@ final class LakeComponent {
         if (!metadata.isStarting()) {
             checkLedger(new PostgresLedger(metadata.database(), config.toString()));
         }
+        oldClaims = new PostgresOldClaims(metadata.database());
         committer = new Committer(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
     }
 
@@ -54,6 +62,18 @@ final class LakeComponent {
 
     void start() {
         wiring.loops().start(COMMIT, committer);
+    }
+
+    /// @return ends the maintenance; the caller runs it before the store is closed
+    Runnable maintainWith(Store store) {
+        Maintenance maintenance = new Maintenance(
+                lake, oldClaims, store, wiring.get(ConfigKeys.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL,
+                committer::holdsLease, wiring.random());
+        wiring.loops().start(MAINTAIN, maintenance);
+        return () -> {
+            maintenance.stop();
+            wiring.loops().stop(MAINTAIN, wiring.stopTimeout());
+        };
     }
 
     void stop() throws IOException {

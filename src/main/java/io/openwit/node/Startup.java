@@ -10,7 +10,6 @@ import io.openwit.config.rules.LakeRules;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.handoff.Destination;
-import io.openwit.lake.Lake;
 import io.openwit.model.MemberState;
 import io.openwit.model.TenantId;
 import io.openwit.process.CommandException;
@@ -219,18 +218,20 @@ final class Startup {
 
     /// @param ownToken operators restore batches to the storage of this process with it
     private StorageComponent startStorage(Optional<String> ownToken) throws CommandException, IOException {
-        Optional<Lake> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
-        StorageComponent storage = StorageComponent.start(wiring, lake, credentials.ofSenders(ownToken), erasure);
+        Optional<LakeComponent> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
+        StorageComponent storage =
+                StorageComponent.start(wiring, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
         stops.add("storage", storage::stop);
+        lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store())::run));
         admin.show(storage);
         return storage;
     }
 
-    private Lake startLake() throws CommandException {
+    private LakeComponent startLake() throws CommandException {
         LakeComponent lake = new LakeComponent(wiring, objects, postgres.orElseThrow());
         stops.add("lake", lake::stop);
         lake.start();
-        return lake.lake();
+        return lake;
     }
 
     /// @param storage empty if batches go to the configured endpoints

@@ -20,6 +20,7 @@ import io.openwit.process.CommandException;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -130,6 +131,10 @@ final class StorageComponent {
     /// Tells the storage which batches come from the gateway of this process, which starts later.
     void receiveFrom(Gateway gateway) {
         isOwnOrigin = gateway::hasNamed;
+    }
+
+    Store store() {
+        return storage.store();
     }
 
     /// The address of the storage, for other processes.

@@ -258,6 +258,11 @@ public final class StorageNode implements AutoCloseable {
         return servers.startName();
     }
 
+    /// For the threads that keep the lake.
+    public Store store() {
+        return store;
+    }
+
     /// Rows that are stored but not yet in Parquet.
     public long pendingRows() {
         return store.catalogue.pendingRows();

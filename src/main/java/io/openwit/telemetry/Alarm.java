@@ -216,9 +216,15 @@ public enum Alarm {
             "Bring back Postgres, the bucket or the catalog, as the alarm says."),
     LAKE_FILE_DAMAGED(
             "lake-file-damaged",
-            "A query has found a file of the lake missing or damaged. Queries that need it fail.",
-            "Put the object back from a version or a copy of the bucket. The alarm ends when a query has read it, or"
-                    + " when queries have not needed it for a day."),
+            "A query or a merge has found a file of the lake missing or damaged. Queries that need it fail.",
+            "Put the object back from a version or a copy of the bucket. The alarm of a query ends when a query has"
+                    + " read it, or when queries have not needed it for a day. That of a merge ends with a restart, or"
+                    + " when the file has left its table."),
+    LAKE_MAINTENANCE_FAILED(
+            "lake-maintenance-failed",
+            "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
+                    + " lost, but queries get slower and the bucket grows.",
+            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
     LAKE_PUBLISH_FAILED(
             "lake-publish-failed",
             "Storage cannot move landed rows to the lake, and tries again. It accepts nothing more once a million rows"
@@ -350,7 +356,8 @@ public enum Alarm {
     STORAGE_DISK_FILLING(
             "storage-disk-filling",
             "Storage holds 80 % of the room that its volume leaves it, or will fill the volume within seven days.",
-            "Enlarge the volume, or set or lower `days` or `max_bytes` in `storage_node.retention`."),
+            "Enlarge the volume. Without a lake, you may instead set or lower `days` or `max_bytes` in"
+                    + " `storage_node.retention`."),
     STORAGE_DROPPED_EARLY(
             "storage-dropped-early",
             "A size limit has dropped rows that their tenant's days would keep. The alarm ends on the third day after"

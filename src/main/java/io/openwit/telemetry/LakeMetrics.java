@@ -19,6 +19,19 @@ public final class LakeMetrics {
 
     public final Gauge committer;
     public final Counter commits;
+    public final Gauge tableFiles;
+    public final Gauge tableBytes;
+    public final Gauge tableSnapshots;
+    public final Gauge tableManifests;
+    public final Counter maintenanceRuns;
+    public final Counter mergedFiles;
+    public final Counter mergeConflicts;
+    public final Gauge mergeDays;
+    public final Gauge rememberedFiles;
+    public final Counter expiredSnapshots;
+    public final Counter deletedObjects;
+    public final Counter droppedFiles;
+    public final Counter droppedClaims;
     public final Gauge uncommittedFiles;
 
     LakeMetrics(Metrics all) {
@@ -48,6 +61,48 @@ public final class LakeMetrics {
         committer = all.gauge(
                 "openwit_lake_committer", "0 or 1", "Whether this node holds the lease to commit to the tables");
         commits = all.counter("openwit_lake_commits_total", "commits", "Appends of published files to a table", TABLE);
+        tableFiles = all.gauge(
+                "openwit_lake_table_files", "files",
+                "Data files of a table; only the node that commits reports it", TABLE);
+        tableBytes = all.gauge(
+                "openwit_lake_table_bytes", "bytes",
+                "Size of the files of a table's current snapshot", TABLE);
+        tableSnapshots = all.gauge(
+                "openwit_lake_table_snapshots", "snapshots",
+                "Snapshots of a table that have not expired", TABLE);
+        tableManifests = all.gauge(
+                "openwit_lake_table_manifests", "files",
+                "Manifests of a table's current snapshot", TABLE);
+        maintenanceRuns = all.counter(
+                "openwit_lake_maintenance_runs_total", "runs",
+                "Runs of the tasks that maintain the tables",
+                new Label("task", "`merge`, `expire`, `retention`, `orphans` or `measure`"),
+                new Label("result", "`ok`, `failed`, or `set_back` if the lake waits for its repair"));
+        mergedFiles = all.counter(
+                "openwit_lake_merged_files_total", "files",
+                "Files that merged files have replaced", TABLE);
+        mergeConflicts = all.counter(
+                "openwit_lake_merge_conflicts_total", "rounds",
+                "Rounds of merges that began again, because their files had changed or an hour had passed", TABLE);
+        mergeDays = all.gauge(
+                "openwit_lake_merge_days", "days",
+                "Days of a table that may have files to merge", TABLE);
+        rememberedFiles = all.gauge(
+                "openwit_lake_merge_remembered_files", "files",
+                "Files of which the merge remembers the size of the metadata, the damage or the other writer", TABLE);
+        expiredSnapshots = all.counter(
+                "openwit_lake_expired_snapshots_total", "snapshots",
+                "Snapshots that this node has expired", TABLE);
+        deletedObjects = all.counter(
+                "openwit_lake_deleted_objects_total", "objects",
+                "Objects that the maintenance has deleted", TABLE,
+                new Label("task", "`expire` or `orphans`"));
+        droppedFiles = all.counter(
+                "openwit_lake_dropped_files_total", "files",
+                "Files of dropped days that were removed from a table", TABLE);
+        droppedClaims = all.counter(
+                "openwit_lake_dropped_claims_total", "pages",
+                "Pages of claims of dropped days that were deleted from the ledger");
         uncommittedFiles = all.gauge(
                 "openwit_lake_uncommitted_files", "files",
                 "Published files that the committer has found and has not committed yet, up to the limit of a commit",

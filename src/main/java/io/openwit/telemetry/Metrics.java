@@ -441,14 +441,14 @@ public final class Metrics {
             "Copies of landed rows that queries read from memory, because the disk is full");
     public final Gauge storageParquetFiles = gauge(
             "openwit_storage_parquet_files", "files",
-            "Parquet files that queries read");
+            "Parquet files on the disk of storage that queries read; those of a lake are not counted");
     public final Gauge storageBytes = gauge(
             "openwit_storage_bytes", "bytes",
-            "Size of the files that queries read; the size limits apply to those of the kind `parquet`",
+            "Size of the files on the disk that queries read; the size limits apply to those of the kind `parquet`",
             new Label("kind", "`landing` or `parquet`"));
     public final Gauge storageTenantBytes = gauge(
             "openwit_storage_tenant_bytes", "bytes",
-            "Size of a tenant's Parquet files",
+            "Size of a tenant's Parquet files on the disk of storage",
             new Label("tenant", "the name of one of the 1,000 largest tenants"));
     public final Gauge storageFreeBytes = gauge(
             "openwit_storage_free_bytes", "bytes",

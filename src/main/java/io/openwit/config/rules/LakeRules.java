@@ -51,6 +51,21 @@ public final class LakeRules {
             mistakes.add(config.where(ConfigKeys.LAKE_WAREHOUSE) + "lake.warehouse needs"
                     + " metastore.postgres.connection_string for role storage, the same on all storage nodes");
         }
+        if (isOn(config)) {
+            mistakes.addAll(sizeLimits(config));
+        }
+        return mistakes;
+    }
+
+    private static List<String> sizeLimits(Config config) {
+        String advice = " cannot apply to a lake: remove it, and limit the days with storage_node.retention.days";
+        List<String> mistakes = new ArrayList<>();
+        if (config.get(ConfigKeys.STORAGE_MAX_BYTES).isPresent()) {
+            mistakes.add(config.where(ConfigKeys.STORAGE_MAX_BYTES) + ConfigKeys.STORAGE_MAX_BYTES.name() + advice);
+        }
+        RetentionRules.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> mistakes.add(
+                config.where(ConfigKeys.STORAGE_TENANT_MAX_BYTES, tenant.value())
+                        + ConfigKeys.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value()) + advice));
         return mistakes;
     }
 }

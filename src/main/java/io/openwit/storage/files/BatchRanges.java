@@ -111,7 +111,7 @@ public final class BatchRanges {
     }
 
     /// All ranges, grouped by run and in ascending order within a run.
-    List<Range> ranges() {
+    public List<Range> ranges() {
         List<Range> all = new ArrayList<>();
         runs.forEach((run, ranges) -> ranges.forEach((first, last) -> all.add(new Range(run, first, last))));
         return all;

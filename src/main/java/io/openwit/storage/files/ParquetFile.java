@@ -62,7 +62,7 @@ public record ParquetFile(
     /// Reads the list of batches from a file's metadata.
     ///
     /// @throws DamagedFileException the file has no valid list
-    static BatchRanges batches(Path path, ParquetFooter footer) throws DamagedFileException {
+    public static BatchRanges batches(Path path, ParquetFooter footer) throws DamagedFileException {
         String encoded = footer.metadata().get(BATCHES_KEY);
         if (encoded == null) {
             throw new DamagedFileException(path + " has no list of its batches");

@@ -99,9 +99,13 @@ final class DiskAlarm {
 
     private static String detail(Reading reading, long free, double hours) {
         String time = hours < 48 ? (long) Math.ceil(hours) + " h" : Math.round(hours / 24) + " days";
-        return "storage holds " + Amounts.size(reading.storedBytes()) + " " + Amounts.largest(reading.parquetBytes)
+        // With a lake, the disk has only landing files, and retention frees nothing on it.
+        boolean hasParquet = reading.storedBytes() > reading.landingBytes;
+        return "storage holds " + Amounts.size(reading.storedBytes()) + " "
+                + (hasParquet ? Amounts.largest(reading.parquetBytes) : "in landing files")
                 + ", and its volume has room for " + Amounts.size(free) + " more"
                 + (Double.isFinite(hours) ? ", which lasts about " + time : "")
-                + "; enlarge the volume, or set or lower days or max_bytes in storage_node.retention";
+                + "; enlarge the volume"
+                + (hasParquet ? ", or set or lower days or max_bytes in storage_node.retention" : "");
     }
 }

@@ -91,6 +91,15 @@ class ConfigTest {
                         b -> assertThat(b).contains("tenants.b.max_bytes is below 1GB"));
     }
 
+    @Test
+    void sizeLimitsOfStorageAreRefusedWithALake() throws Exception {
+        assertThat(mistakes("lake.warehouse: file:///srv/lake\n"
+                + "storage_node.retention: {max_bytes: 50GB, tenants: {a: {max_bytes: 5GB}, b: {days: 3}}}\n"))
+                .satisfiesExactly(
+                        all -> assertThat(all).contains("storage_node.retention.max_bytes cannot apply to a lake"),
+                        a -> assertThat(a).contains("tenants.a.max_bytes cannot apply to a lake"));
+    }
+
     private ReaderLimits rowLimits(String yaml) throws ConfigException {
         return GatewayLimits.of(read(yaml)).reader();
     }

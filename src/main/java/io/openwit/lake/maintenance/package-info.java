@@ -1,0 +1,2 @@
+/// Keeps the tables of the lake healthy: merges small files, expires snapshots, drops old days and deletes orphans.
+package io.openwit.lake.maintenance;
