@@ -426,6 +426,9 @@ lake:
   commit_seconds: 60
   # room on the disk of storage for the files of the lake that queries read; a query that needs more is refused
   query_cache_bytes: 4GiB
+  # internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog or another
+  # engine does, and the node only drops old days
+  maintenance: internal
   catalog:
     # address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes
     uri: ""
