@@ -16,6 +16,8 @@ import org.apache.iceberg.jdbc.JdbcClientPool;
 import org.apache.iceberg.rest.HTTPClient;
 import org.apache.iceberg.rest.RESTSessionCatalog;
 import org.apache.iceberg.rest.RESTUtil;
+import org.apache.iceberg.rest.ResourcePaths;
+import org.apache.iceberg.rest.auth.OAuth2Properties;
 
 /// Opens the Iceberg catalog that the configuration names.
 final class Catalogs {
@@ -39,6 +41,10 @@ final class Catalogs {
             properties.putAll(REST_DEFAULTS);
             properties.putAll(config.catalogProperties());
             properties.put(CatalogProperties.URI, config.catalog().get().toString());
+            if (!properties.containsKey(OAuth2Properties.CREDENTIAL)) {
+                // Iceberg warns of its default for this address, even if it has a token and asks for none.
+                properties.putIfAbsent(OAuth2Properties.OAUTH2_SERVER_URI, ResourcePaths.tokens());
+            }
             return rest(properties, files);
         }
         properties.put(CatalogProperties.URI, database.shown());

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -22,7 +23,10 @@ import org.apache.iceberg.catalog.Namespace;
 import org.apache.iceberg.catalog.SupportsNamespaces;
 import org.apache.iceberg.catalog.TableIdentifier;
 import org.apache.iceberg.exceptions.AlreadyExistsException;
+import org.apache.iceberg.exceptions.BadRequestException;
+import org.apache.iceberg.exceptions.ForbiddenException;
 import org.apache.iceberg.exceptions.NoSuchTableException;
+import org.apache.iceberg.exceptions.NotAuthorizedException;
 import org.jspecify.annotations.Nullable;
 
 /// Loads the three tables from their catalog, and creates them at their first use. Thread-safe.
@@ -78,6 +82,21 @@ public final class LakeTables implements Closeable {
             }
             throw new IOException(e.getClass().getSimpleName() + ": " + OneLine.of(String.valueOf(e.getMessage())), e);
         }
+    }
+
+    /// Asks the catalog for the namespace, so that a start finds a wrong token and missing rights.
+    ///
+    /// @return the answer of a REST catalog that refuses this node
+    /// @throws IOException the catalog is away
+    public Optional<String> findRefusal() throws IOException {
+        return checked(() -> {
+            try {
+                var _ = ((SupportsNamespaces) catalog()).namespaceExists(Namespace.of(config.namespace()));
+                return Optional.empty();
+            } catch (NotAuthorizedException | ForbiddenException | BadRequestException e) {
+                return Optional.of(OneLine.of(String.valueOf(e.getMessage())));
+            }
+        });
     }
 
     /// The table as it is at this moment. The caller owns the result.

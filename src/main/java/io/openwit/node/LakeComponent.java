@@ -6,6 +6,7 @@ import io.openwit.config.rules.LakeRules;
 import io.openwit.lake.Committer;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeConfig;
+import io.openwit.lake.LakeTables;
 import io.openwit.lake.ledger.OldClaims;
 import io.openwit.lake.ledger.PostgresLedger;
 import io.openwit.lake.ledger.PostgresOldClaims;
@@ -14,6 +15,8 @@ import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.process.CommandException;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
+import java.net.URI;
+import java.util.Optional;
 import java.util.logging.Logger;
 
 /// The lake of this process's storage, and the threads that keep its tables.
@@ -27,7 +30,7 @@ final class LakeComponent {
     private final Committer committer;
     private final OldClaims oldClaims;
 
-    /// Ends the start if the warehouse or Postgres refuses this node, but not if they are only away.
+    /// Ends the start if the warehouse, Postgres or the catalog refuses this node, but not if they are only away.
     ///
     /// @param metadata the caller stops it, after this component
     LakeComponent(Wiring wiring, ObjectsComponent objects, MetadataComponent metadata) throws CommandException {
@@ -40,6 +43,9 @@ final class LakeComponent {
             checkLedger(new PostgresLedger(metadata.database(), config.toString()));
         }
         oldClaims = new PostgresOldClaims(metadata.database());
+        if (config.catalog().isPresent()) {
+            checkCatalog(lake.tables(), config.catalog().get());
+        }
         committer = new Committer(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
     }
 
@@ -53,6 +59,18 @@ final class LakeComponent {
             LOG.warning("the node starts although Postgres refuses the ledger of the lake: " + e.getMessage());
         } catch (IOException e) {
             LOG.warning("the node starts although the ledger of the lake is out of reach: " + e.getMessage());
+        }
+    }
+
+    private static void checkCatalog(LakeTables tables, URI address) throws CommandException {
+        try {
+            Optional<String> refusal = tables.findRefusal();
+            if (refusal.isPresent()) {
+                throw CommandException.usage("the catalog at " + address + " refuses this node: " + refusal.get()
+                        + "; correct lake.catalog.properties");
+            }
+        } catch (IOException e) {
+            LOG.warning("the node starts although the catalog at " + address + " is out of reach: " + e.getMessage());
         }
     }
 
