@@ -85,11 +85,12 @@ def number_or_text(end):
     return int(end) if end.isdigit() else end
 
 
-arguments = argparse.ArgumentParser()
-arguments.add_argument("program", choices=["pyarrow", "polars"])
-arguments.add_argument("--between", nargs=3, type=number_or_text)
-arguments.add_argument("files", nargs="+")
-given = arguments.parse_args()
-read = rows_of_pyarrow if given.program == "pyarrow" else rows_of_polars
-for each in given.files:
-    show(read(each, given.between))
+if __name__ == "__main__":
+    arguments = argparse.ArgumentParser()
+    arguments.add_argument("program", choices=["pyarrow", "polars"])
+    arguments.add_argument("--between", nargs=3, type=number_or_text)
+    arguments.add_argument("files", nargs="+")
+    given = arguments.parse_args()
+    read = rows_of_pyarrow if given.program == "pyarrow" else rows_of_polars
+    for each in given.files:
+        show(read(each, given.between))

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.apache.parquet.format.RowGroup;
+import org.apache.parquet.format.SchemaElement;
 
 /// Parquet files for tests, and their values as text.
 public final class WrittenRows {
@@ -86,6 +87,11 @@ public final class WrittenRows {
         return new ParquetWriter.Batch(
                 id, LocalDate.EPOCH, columns,
                 new ExpandedSize.Meter().measure(signal, columns, IpcCheck.openedBytes(batch.rows())));
+    }
+
+    /// The schema of a file.
+    public static List<SchemaElement> elements(Path file) throws IOException {
+        return ParquetFooter.read(new FileDisk(), file).content().getSchema();
     }
 
     static List<RowGroup> groups(Path file) throws IOException {

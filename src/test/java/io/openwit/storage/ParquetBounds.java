@@ -25,11 +25,11 @@ import org.apache.parquet.schema.PrimitiveType;
 import org.jspecify.annotations.Nullable;
 
 /// Checks what the footer and the indexes of a Parquet file say about its values, as parquet-java understands them.
-final class ParquetBounds {
+public final class ParquetBounds {
     private ParquetBounds() {}
 
     /// Asserts that the bounds of each row group and page contain its values, and that the numbers of nulls are right.
-    static void assertTrue(Path file) throws IOException {
+    public static void assertTrue(Path file) throws IOException {
         try (ParquetFileReader reader = ParquetJava.open(file, FilterCompat.NOOP)) {
             for (int group = 0; group < reader.getRowGroups().size(); group++) {
                 BlockMetaData block = reader.getRowGroups().get(group);

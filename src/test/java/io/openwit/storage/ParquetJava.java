@@ -39,8 +39,13 @@ import org.apache.parquet.schema.Type;
 import org.jspecify.annotations.Nullable;
 
 /// Reads Parquet files with parquet-java, without Hadoop's configuration and file systems.
-final class ParquetJava {
+public final class ParquetJava {
     private ParquetJava() {}
+
+    /// All rows, in the form of [RowLines].
+    public static List<Map<String, @Nullable Object>> read(Path file) throws IOException {
+        return read(file, Optional.empty(), new StringBuilder());
+    }
 
     /// The selected rows, in the form of [RowLines].
     ///

@@ -32,7 +32,7 @@ public final class RawPut implements AutoCloseable {
 
     public final CompletableFuture<Status> ended = new CompletableFuture<>();
 
-    RawPut(int port, String token) {
+    public RawPut(int port, String token) {
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
         call = channel.newCall(
                 PlainBytes.method("arrow.flight.protocol.FlightService/DoPut", MethodType.BIDI_STREAMING),

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Rows as lines of JSON, in which the results of different programs are compared.
 ///
 /// Times are nanoseconds since 1970, ids are hex, and attributes are an object. `NaN` and `Infinity` are numbers.
-final class RowLines {
+public final class RowLines {
     private static final ObjectMapper JSON = JsonMapper.builder()
             .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
             .disable(JsonWriteFeature.WRITE_NAN_AS_STRINGS)
@@ -38,7 +38,7 @@ final class RowLines {
 
     private RowLines() {}
 
-    static String line(Map<?, ?> row) {
+    public static String line(Map<?, ?> row) {
         try {
             return JSON.writeValueAsString(row);
         } catch (JsonProcessingException e) {
@@ -46,7 +46,7 @@ final class RowLines {
         }
     }
 
-    static Map<?, ?> row(String line) {
+    public static Map<?, ?> row(String line) {
         try {
             return JSON.readValue(line, LinkedHashMap.class);
         } catch (JsonProcessingException e) {
@@ -55,7 +55,7 @@ final class RowLines {
     }
 
     /// All rows that the reader has not read yet.
-    static List<Map<String, @Nullable Object>> read(ArrowReader reader) throws IOException {
+    public static List<Map<String, @Nullable Object>> read(ArrowReader reader) throws IOException {
         List<Map<String, @Nullable Object>> rows = new ArrayList<>();
         while (reader.loadNextBatch()) {
             for (int at = 0; at < reader.getVectorSchemaRoot().getRowCount(); at++) {
