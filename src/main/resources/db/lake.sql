@@ -67,3 +67,13 @@ create table if not exists openwit_lake_nodes (
     -- The node has published all batches that it took before this time.
     published_until timestamptz not null
 );
+
+-- The storage nodes that a query asks for their landed rows. The secret changes with each start of a node.
+create table if not exists openwit_lake_peers (
+    node    text        primary key,
+    host    text        not null,
+    port    int         not null,
+    tls     boolean     not null,
+    secret  text        not null,
+    seen_at timestamptz not null
+);

@@ -459,6 +459,11 @@ public final class ConfigKeys {
             "lake.maintenance", choice(MaintainedBy.class), MaintainedBy.INTERNAL,
             "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
                     + " or another engine does, and the node only drops old days");
+    public static final ConfigKey<Optional<String>> LAKE_ADVERTISE = key(
+            "lake.advertise_address", optional(TEXT), Optional.empty(),
+            "HOST or HOST:PORT at which the queries of other storage nodes reach this one; by default the host of"
+                    + " storage_node.flight.bind_addr, and for 0.0.0.0 that of networking.advertise_address or else the"
+                    + " address of the machine's name");
     public static final ConfigKey<Optional<URI>> LAKE_CATALOG = key(
             "lake.catalog.uri", optional(HTTP_URL), Optional.empty(),
             "address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes");

@@ -55,6 +55,11 @@ public enum GrpcMethod {
             "As for `DoPut`.",
             "The action `openwit.sender-epoch` announces the start of an ingest node. Storage then refuses batches of"
                     + " its earlier starts."),
+    FLIGHT_GET(
+            "arrow.flight.protocol.FlightService", "DoGet",
+            "storage_node.flight.bind_addr",
+            "The other storage nodes of a lake, with the secret that this node has announced in Postgres.",
+            "The landed batches that a query on another node needs. Only a node with a lake serves it."),
     FIND_MISSING(
             "openwit.storage.v1.Batches", "FindMissing",
             "storage_node.flight.bind_addr",

@@ -5,6 +5,7 @@ import io.openwit.cluster.OtherStorage;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.RetentionRules;
 import io.openwit.disk.FileDisk;
 import io.openwit.gateway.Gateway;
@@ -18,10 +19,13 @@ import io.openwit.model.Wakeup;
 import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
 import io.openwit.storage.StorageNode;
+import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
@@ -73,6 +77,11 @@ final class StorageComponent {
                         wiring.get(ConfigKeys.STORAGE_SQL_ROWS))
                 .withRetention(retention(wiring))
                 .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
+        if (lake.isPresent()) {
+            HostPort at = LakeRules.advertised(wiring.config()).orElseGet(StorageComponent::ownAddress);
+            config = config.withPeers(
+                    new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
+        }
         StorageNode storage = StorageNode.open(
                 new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
                 wiring.virtualThreads(), Thread.ofPlatform());
@@ -86,12 +95,22 @@ final class StorageComponent {
         wiring.loops().start("storage-watch", component.new Watch());
         wiring.loops().start("storage-access", new AccessWatch(wiring.clocks(), storage::checkAccess));
         storage.lakeCache().ifPresent(cache -> wiring.loops().start("lake-cache", cache));
+        storage.announcer().ifPresent(announcer -> wiring.loops().start("lake-announce", announcer));
         storage.startInside(component.streams);
         wiring.doors().open("flight", ConfigKeys.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
         return component;
+    }
+
+    private static HostPort ownAddress() {
+        try {
+            return new HostPort(InetAddress.getLocalHost().getHostAddress(), 0);
+        } catch (UnknownHostException e) {
+            LOG.warning("set lake.advertise_address, or other storage nodes cannot query this one: " + e.getMessage());
+            return new HostPort("127.0.0.1", 0);
+        }
     }
 
     private static RetentionConfig retention(Wiring wiring) {
@@ -158,6 +177,7 @@ final class StorageComponent {
         wiring.loops().stop("storage-access", wiring.stopTimeout());
         wiring.loops().stop("storage-watch", wiring.stopTimeout());
         storage.lakeCache().ifPresent(_ -> wiring.loops().stop("lake-cache", wiring.stopTimeout()));
+        storage.announcer().ifPresent(_ -> wiring.loops().stop("lake-announce", wiring.stopTimeout()));
         boolean ended = wiring.loops().stop("storage-lander", wiring.stopTimeout())
                 & wiring.loops().stop("storage-parquet", wiring.stopTimeout())
                 & wiring.loops().stop("storage-keeper", wiring.stopTimeout())

@@ -20,6 +20,9 @@ import io.openwit.storage.maintenance.Converter;
 import io.openwit.storage.maintenance.LocalConversion;
 import io.openwit.storage.maintenance.ParquetKeeper;
 import io.openwit.storage.maintenance.Scrub;
+import io.openwit.storage.peers.Announcer;
+import io.openwit.storage.peers.LandedService;
+import io.openwit.storage.peers.Peers;
 import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.Lander;
@@ -55,6 +58,8 @@ public final class StorageNode implements AutoCloseable {
     private final Scrub scrub;
     private final Store store;
     private final Optional<LakeWatch> watch;
+    private final Optional<Peers> peers;
+    private final Optional<Announcer> announcer;
     private final SharedSenders shared;
     private final FlightServers servers;
     private final Executor executor;
@@ -64,7 +69,7 @@ public final class StorageNode implements AutoCloseable {
     /// @param disk has real files, because the SQL engine reads them by itself
     /// @param lake takes the rows in place of the Parquet files on this disk; the caller closes it
     /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
-    /// @param random thread-safe; for the nonces of landing files and the names of objects
+    /// @param random thread-safe and unpredictable; for nonces, secrets and the names of objects
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
     /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
@@ -88,8 +93,9 @@ public final class StorageNode implements AutoCloseable {
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
+            Optional<Peers> peers = lake.map(its -> new Peers(store, its, random, executor));
             Optional<LakeReader> reader = lake.isPresent()
-                    ? Optional.of(new LakeReader(store, copies, lake.get(), executor))
+                    ? Optional.of(new LakeReader(store, copies, lake.get(), peers.orElseThrow(), executor))
                     : Optional.empty();
             SqlStore sql = new SqlStore(store, copies, reader, allocator, queryThreads);
             opened.push(sql);
@@ -104,13 +110,16 @@ public final class StorageNode implements AutoCloseable {
                 conversion = new LocalConversion(store);
                 LakeWatch.warnOfFormerLake(store);
             }
+            Optional<Announcer> announcer = lake.map(its -> new Announcer(store, its, random, executor));
+            announcer.ifPresent(its -> opened.push(its::close));
             Lander lander = new Lander(store, random);
             opened.push(lander);
             BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
             FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
             watch.ifPresent(its -> its.afterEachReport(lander::checkSettledInLake));
-            return new StorageNode(opened, store, conversion, watch, copies, lander, sql, shared, servers, executor);
+            return new StorageNode(
+                    opened, store, conversion, watch, peers, announcer, copies, lander, sql, shared, servers, executor);
         } catch (IOException | RuntimeException e) {
             closeAll(opened, e);
             throw e;
@@ -133,6 +142,8 @@ public final class StorageNode implements AutoCloseable {
             Store store,
             Conversion conversion,
             Optional<LakeWatch> watch,
+            Optional<Peers> peers,
+            Optional<Announcer> announcer,
             LandedCopies copies,
             Lander lander,
             SqlStore sql,
@@ -142,6 +153,8 @@ public final class StorageNode implements AutoCloseable {
         this.opened = opened;
         this.store = store;
         this.watch = watch;
+        this.peers = peers;
+        this.announcer = announcer;
         this.lander = lander;
         this.sql = sql;
         converter = new Converter(store, conversion, converted -> {
@@ -165,7 +178,9 @@ public final class StorageNode implements AutoCloseable {
     ///
     /// @throws IOException the server cannot bind its address
     public void start() throws IOException {
-        servers.start(executor);
+        announcer.ifPresent(its -> its.open(store.config.port()));
+        servers.start(executor, announcer.map(its -> new LandedService(store, sql, its, executor)));
+        announcer.ifPresent(its -> its.open(servers.port()));
     }
 
     /// Lets the senders of this process connect through [#connectInside].
@@ -218,6 +233,16 @@ public final class StorageNode implements AutoCloseable {
 
     public SqlQuery sql() {
         return sql;
+    }
+
+    /// The other storage nodes of the lake; empty without a lake.
+    public Optional<Peers> peers() {
+        return peers;
+    }
+
+    /// Tells the other storage nodes where this one is. Runs on the thread `lake-announce`; empty without a lake.
+    public Optional<Announcer> announcer() {
+        return announcer;
     }
 
     /// The files of the lake that queries have downloaded; empty without a lake. Runs on the thread `lake-cache`.

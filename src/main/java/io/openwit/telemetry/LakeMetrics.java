@@ -16,6 +16,8 @@ public final class LakeMetrics {
     public final Counter conflicts;
     public final Gauge cacheBytes;
     public final Counter cacheReads;
+    public final Counter peerCalls;
+    public final Counter peerBytes;
 
     public final Gauge committer;
     public final Counter commits;
@@ -58,6 +60,11 @@ public final class LakeMetrics {
         cacheReads = all.counter(
                 "openwit_lake_cache_reads_total", "files", "Files of the lake that queries have needed",
                 new Label("result", "`cached` or `downloaded`"));
+        peerCalls = all.counter(
+                "openwit_lake_peer_calls_total", "calls", "Calls of queries for the landed rows of another storage node",
+                new Label("result", "`answered`, or `silent` if the query went on without the node"));
+        peerBytes = all.counter(
+                "openwit_lake_peer_bytes_total", "bytes", "Landed rows that queries have got from other storage nodes");
         committer = all.gauge(
                 "openwit_lake_committer", "0 or 1", "Whether this node holds the lease to commit to the tables");
         commits = all.counter("openwit_lake_commits_total", "commits", "Appends of published files to a table", TABLE);

@@ -54,11 +54,13 @@ public final class GossipRules {
     ///
     /// @throws IllegalArgumentException the address is neither HOST nor HOST:PORT
     public static HostPort advertised(Config config, HostPort listen) {
-        Optional<String> address = config.get(ADVERTISE);
-        if (address.isEmpty()) {
-            return new HostPort(listen.host(), 0);
-        }
-        String text = address.get();
+        return config.get(ADVERTISE).map(GossipRules::hostAndPort).orElse(new HostPort(listen.host(), 0));
+    }
+
+    /// Reads HOST:PORT, or HOST with port 0.
+    ///
+    /// @throws IllegalArgumentException the text is neither
+    static HostPort hostAndPort(String text) {
         if (text.indexOf(':') >= 0 && text.indexOf(':') == text.lastIndexOf(':') || text.contains("]:")) {
             return HostPort.parse(text);
         }

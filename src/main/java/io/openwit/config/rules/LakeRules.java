@@ -1,13 +1,16 @@
 package io.openwit.config.rules;
 
 import io.openwit.config.Config;
+import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.HostPort;
 import io.openwit.config.Role;
 import io.openwit.lake.LakeConfig;
 import io.openwit.objects.BucketConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Reads and checks the sections `object_store` and `lake`.
 public final class LakeRules {
@@ -40,8 +43,30 @@ public final class LakeRules {
                 config.all(ConfigKeys.LAKE_CATALOG_PROPERTIES));
     }
 
+    /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.
+    ///
+    /// @return empty if the server listens on all addresses, and no key names one
+    /// @throws IllegalArgumentException an address is neither HOST nor HOST:PORT
+    public static Optional<HostPort> advertised(Config config) {
+        String bound = config.get(ConfigKeys.STORAGE_BIND).host();
+        return config.get(ConfigKeys.LAKE_ADVERTISE).map(GossipRules::hostAndPort)
+                .or(() -> GossipRules.isAnyAddress(bound) ? Optional.empty() : Optional.of(new HostPort(bound, 0)))
+                .or(() -> config.get(ConfigKeys.ADVERTISE)
+                        .map(address -> new HostPort(GossipRules.hostAndPort(address).host(), 0)));
+    }
+
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
+        try {
+            if (isOn(config) && advertised(config).filter(at -> GossipRules.isAnyAddress(at.host())).isPresent()) {
+                throw new IllegalArgumentException("all addresses");
+            }
+        } catch (IllegalArgumentException _) {
+            ConfigKey<?> key = config.get(ConfigKeys.LAKE_ADVERTISE).isPresent()
+                    ? ConfigKeys.LAKE_ADVERTISE
+                    : ConfigKeys.ADVERTISE;
+            mistakes.add(config.where(key) + key.name() + " must be HOST or HOST:PORT of this machine");
+        }
         if (!config.get(ConfigKeys.LAKE_NAMESPACE).matches(NAMESPACE)) {
             mistakes.add(config.where(ConfigKeys.LAKE_NAMESPACE)
                     + "lake.namespace may have only small letters, digits and _, and begins with no digit");

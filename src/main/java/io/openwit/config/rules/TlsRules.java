@@ -69,8 +69,11 @@ public final class TlsRules {
         return mistakes;
     }
 
-    /// Whether a storage endpoint outside of this process uses TLS.
+    /// Whether a storage endpoint outside of this process uses TLS. The storage nodes of a lake call each other.
     public static boolean isToStorage(Config config) {
+        if (LakeRules.isOn(config) && isEnabled(config, ConfigKeys.STORAGE_TLS)) {
+            return true;
+        }
         return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest()
                 && FlightEndpoints.of(config).stream().anyMatch(to -> to.endpoint().tls());
     }

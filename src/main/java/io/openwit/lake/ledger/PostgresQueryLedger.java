@@ -68,6 +68,11 @@ public final class PostgresQueryLedger implements QueryLedger {
         });
     }
 
+    @Override
+    public PeerTable peers() {
+        return new PostgresPeerTable(ledger);
+    }
+
     private static <T> Array array(Connection connection, String type, Collection<T> all, Function<T, Object> value)
             throws SQLException {
         return connection.createArrayOf(type, all.stream().map(value).toArray());

@@ -25,4 +25,6 @@ public interface QueryLedger {
     /// @param names those whose claims are read
     /// @param maxFiles further files are left out
     Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException;
+
+    PeerTable peers();
 }

@@ -6,6 +6,7 @@ import io.openwit.lake.LakeTables;
 import io.openwit.lake.TableShape;
 import io.openwit.lake.ledger.LakeFile;
 import io.openwit.lake.ledger.LakeSetBackException;
+import io.openwit.lake.ledger.PeerTable;
 import io.openwit.lake.ledger.QueryLedger.Above;
 import io.openwit.lake.ledger.QueryLedger.Moment;
 import io.openwit.lake.scan.ScanRefusedException.Cause;
@@ -91,6 +92,15 @@ public final class LakeScan {
         this.lake = lake;
         this.threads = threads;
         this.clocks = clocks;
+    }
+
+    /// The storage nodes that may have landed rows.
+    public List<PeerTable.Peer> peers(long deadlineNanos) throws IOException {
+        try {
+            return call("Postgres", answerDeadline(deadlineNanos), lake.queries().peers()::all);
+        } catch (ScanRefusedException e) {
+            throw new IllegalStateException("only a plan is refused", e);
+        }
     }
 
     /// @param tenants empty for all tenants

@@ -24,6 +24,7 @@ import java.util.Optional;
 /// @param maxQueries maximum number of running queries; others wait for at most `queryTimeout`
 /// @param retention which rows are deleted
 /// @param tls empty for a Flight server without TLS. A client certificate is as good as a token
+/// @param peers used only with a lake
 public record StorageConfig(
         Path dir,
         String bindHost,
@@ -41,7 +42,8 @@ public record StorageConfig(
         long maxQueryRows,
         int maxQueries,
         RetentionConfig retention,
-        Optional<ServerTls> tls) {
+        Optional<ServerTls> tls,
+        PeerConfig peers) {
 
     public StorageConfig {
         if (flushRows < 1 || flushBytes < 1 || maxPendingRows < flushRows) {
@@ -81,7 +83,8 @@ public record StorageConfig(
                 1_000_000,
                 4,
                 RetentionConfig.ofDays(0),
-                Optional.empty());
+                Optional.empty(),
+                new PeerConfig(bindHost, 0, Optional.empty(), PeerConfig.SILENCE));
     }
 
     public StorageConfig withFlush(Duration after, int rows) {
@@ -102,7 +105,8 @@ public record StorageConfig(
                 maxQueryRows,
                 maxQueries,
                 retention,
-                tls);
+                tls,
+                peers);
     }
 
     public StorageConfig withSql(long memoryBytes, int threads, Duration timeout, long maxRows) {
@@ -123,7 +127,8 @@ public record StorageConfig(
                 maxRows,
                 maxQueries,
                 retention,
-                tls);
+                tls,
+                peers);
     }
 
     public StorageConfig withRetention(RetentionConfig kept) {
@@ -144,7 +149,8 @@ public record StorageConfig(
                 maxQueryRows,
                 maxQueries,
                 kept,
-                tls);
+                tls,
+                peers);
     }
 
     public StorageConfig withTls(Optional<ServerTls> serverTls) {
@@ -165,6 +171,29 @@ public record StorageConfig(
                 maxQueryRows,
                 maxQueries,
                 retention,
-                serverTls);
+                serverTls,
+                peers);
+    }
+
+    public StorageConfig withPeers(PeerConfig reach) {
+        return new StorageConfig(
+                dir,
+                bindHost,
+                port,
+                flushAfter,
+                flushRows,
+                flushBytes,
+                maxPendingRows,
+                maxBatchBytes,
+                maxStreams,
+                maxBytesInFlight,
+                sqlMemoryBytes,
+                sqlThreads,
+                queryTimeout,
+                maxQueryRows,
+                maxQueries,
+                retention,
+                tls,
+                reach);
     }
 }

@@ -2,9 +2,11 @@ package io.openwit.storage.receive;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServerCallHandler;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.openwit.connection.GrpcPort;
+import io.openwit.flight.FlightGet;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
 import io.openwit.telemetry.Telemetry;
@@ -57,10 +59,13 @@ public final class FlightServers {
     }
 
     /// Starts the server for other processes.
-    public void start(Executor executor) throws IOException {
+    ///
+    /// @param landed serves `DoGet`, and checks its callers itself
+    public void start(Executor executor, Optional<ServerCallHandler<byte[], FlightGet.Piece>> landed)
+            throws IOException {
         server = GrpcPort.builder(new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
                 .executor(executor)
-                .addService(service.definition())
+                .addService(service.definition(landed))
                 .addService(service.definition(lookup))
                 .maxInboundMessageSize(config.maxBatchBytes() + MESSAGE_SLACK_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxStreams())
@@ -79,7 +84,7 @@ public final class FlightServers {
     public void startInside(Executor executor) throws IOException {
         serverInside = InProcessServerBuilder.forName(nameInside)
                 .executor(executor)
-                .addService(serviceInside.definition())
+                .addService(serviceInside.definition(Optional.empty()))
                 .addService(serviceInside.definition(lookup))
                 .build()
                 .start();

@@ -9,6 +9,7 @@ import io.grpc.ServerCredentials;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.flight.BatchLookup;
+import io.openwit.flight.FlightGet;
 import io.openwit.flight.FlightPut;
 import io.openwit.flight.PutMessage;
 import io.openwit.flight.SenderEpoch;
@@ -22,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /// The part of Arrow Flight that a sender of batches needs: `DoPut`, and the action of [EpochService]. All other calls
-/// return UNIMPLEMENTED.
+/// return UNIMPLEMENTED, except `DoGet` on a node with a lake.
 ///
 /// Implemented as a raw gRPC call, because the stock Flight server decodes each batch and does not give access to the
 /// sealed bytes. Source: Apache Arrow, `Flight.proto`; docs/flight.md.
@@ -70,8 +71,10 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         this.telemetry = telemetry;
     }
 
-    ServerServiceDefinition definition() {
-        return ServerServiceDefinition.builder(FlightPut.SERVICE)
+    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> landed) {
+        ServerServiceDefinition.Builder methods = ServerServiceDefinition.builder(FlightPut.SERVICE);
+        landed.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
+        return methods
                 .addMethod(FlightPut.METHOD, this)
                 .addMethod(
                         SenderEpoch.METHOD,

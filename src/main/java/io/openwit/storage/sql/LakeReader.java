@@ -25,6 +25,7 @@ public final class LakeReader {
 
     final Store store;
     final LandedCopies copies;
+    final OtherLandings others;
     final LakeScan scan;
     private final LakeCache cache;
 
@@ -32,7 +33,9 @@ public final class LakeReader {
     private final Map<ObjectUrl, Long> brokenNanos = new HashMap<>();
 
     /// @param threads run the calls to the lake, one thread for each
-    public LakeReader(Store store, LandedCopies copies, Lake lake, Executor threads) throws IOException {
+    public LakeReader(Store store, LandedCopies copies, Lake lake, OtherLandings others, Executor threads)
+            throws IOException {
+        this.others = others;
         this.store = store;
         this.copies = copies;
         scan = new LakeScan(lake, threads, store.clocks);

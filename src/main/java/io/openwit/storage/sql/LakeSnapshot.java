@@ -96,10 +96,14 @@ final class LakeSnapshot implements QuerySources {
     }
 
     private void collectLanded() throws QueryFailedException, IOException {
+        OtherLandings.Asked others = reader.others.ask(needed, visible, deadlineNanos);
+        releases.push(others::close);
         Snapshot own = Snapshot.takeLanded(reader.store, reader.copies, needed, visible, deadlineNanos);
         releases.push(own::close);
         landed.addAll(own.landedParts());
         own.warning().ifPresent(warnings::add);
+        landed.addAll(others.await());
+        warnings.addAll(others.warnings());
     }
 
     private void collectPublished() throws IOException, ScanRefusedException, QueryFailedException {

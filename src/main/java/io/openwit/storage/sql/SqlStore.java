@@ -97,6 +97,15 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         return lake;
     }
 
+    /// Copies the landed rows for the query of another storage node. The caller closes the result.
+    public Snapshot takeLanded(Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
+            throws QueryFailedException, IOException {
+        List<Snapshot> taken = new ArrayList<>();
+        // On a virtual thread, the encoding would keep the node's other calls from their carrier.
+        threads.run(() -> taken.add(Snapshot.takeLanded(store, copies, needed, visible, deadlineNanos)));
+        return taken.getFirst();
+    }
+
     /// Opens the engine, unless it is open or this store is closed. Queries wait meanwhile.
     public void openEngine() throws IOException {
         lock.lock();

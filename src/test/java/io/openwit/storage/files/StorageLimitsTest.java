@@ -17,6 +17,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StoredParquet;
+import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.sql.QueryFailedException;
@@ -62,7 +63,8 @@ class StorageLimitsTest {
                 1000,
                 1,
                 RetentionConfig.ofDays(0),
-                Optional.empty());
+                Optional.empty(),
+                new PeerConfig("127.0.0.1", 0, Optional.empty(), PeerConfig.SILENCE));
     }
 
     @Test

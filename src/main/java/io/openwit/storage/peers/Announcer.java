@@ -1,0 +1,172 @@
+package io.openwit.storage.peers;
+
+import io.openwit.lake.Lake;
+import io.openwit.lake.ledger.PeerTable;
+import io.openwit.lake.ledger.PeerTable.Peer;
+import io.openwit.model.NodeId;
+import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
+import io.openwit.storage.config.PeerConfig;
+import io.openwit.storage.files.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+
+/// Keeps this node in the [PeerTable], and removes the nodes that have been gone for long. Its steps run on the thread
+/// `lake-announce`, and any thread may call the other methods.
+public final class Announcer implements Stepper {
+    /// Queries name a node that is gone for this long in their warning.
+    static final Duration FORGET_AFTER = Duration.ofHours(1);
+
+    /// After an outage of Postgres all nodes look gone. They get this long to announce themselves again.
+    static final Duration GRACE = Duration.ofMinutes(1);
+
+    private static final Duration EVERY = Duration.ofSeconds(3);
+
+    /// The start and the stop of the node wait this long for Postgres.
+    private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+
+    private static final int SECRET_BYTES = 32;
+    private static final Logger LOG = Logger.getLogger(Announcer.class.getName());
+
+    private final Store store;
+    private final PeerTable table;
+    private final NodeId node;
+    private final String secret;
+    private final Executor threads;
+    private final Wakeup wakeup = new Wakeup();
+
+    /// Held during each call to Postgres. Guards the three fields below it.
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private long dueNanos;
+    private long forgetNanos;
+    private boolean hasFailed;
+
+    /// Empty before the start and after the stop.
+    private volatile Optional<Peer> self = Optional.empty();
+
+    /// @param random unpredictable
+    public Announcer(Store store, Lake lake, RandomGenerator random, Executor threads) {
+        this.store = store;
+        table = lake.queries().peers();
+        node = lake.node();
+        byte[] bytes = new byte[SECRET_BYTES];
+        random.nextBytes(bytes);
+        secret = HexFormat.of().formatHex(bytes);
+        this.threads = threads;
+        dueNanos = store.clocks.monotonicNanos();
+        forgetNanos = dueNanos + GRACE.toNanos();
+    }
+
+    String secret() {
+        return secret;
+    }
+
+    /// Announces the node. Call this before it takes rows, so that no query misses them without a warning.
+    ///
+    /// @param boundPort of the Flight server; 0 while it is not known
+    public void open(int boundPort) {
+        PeerConfig config = store.config.peers();
+        Optional<Peer> peer = Optional.of(new Peer(
+                node, config.host(), config.port() == 0 ? boundPort : config.port(), store.config.tls().isPresent(),
+                secret));
+        if (!peer.equals(self)) {
+            self = peer;
+            awaitBriefly(this::announce);
+        }
+    }
+
+    @Override
+    public boolean step() {
+        if (lock.tryLock()) {
+            try {
+                if (store.clocks.monotonicNanos() - dueNanos >= 0) {
+                    announce();
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+
+    private void announce() {
+        long now = store.clocks.monotonicNanos();
+        if (now - dueNanos > GRACE.toNanos() / 2) {
+            // This process, or the last call to Postgres, has stood still.
+            forgetNanos = now + GRACE.toNanos();
+        }
+        dueNanos = now + EVERY.toNanos();
+        try {
+            for (Peer peer : self.stream().toList()) {
+                table.announce(peer);
+                if (now - forgetNanos >= 0) {
+                    forgetNanos = now + GRACE.toNanos();
+                    table.forget(FORGET_AFTER);
+                }
+            }
+            hasFailed = false;
+        } catch (IOException e) {
+            LOG.log(hasFailed ? Level.FINE : Level.WARNING,
+                    "this node cannot announce itself to the queries of others, and tries again: {0}", e.getMessage());
+            hasFailed = true;
+            forgetNanos = store.clocks.monotonicNanos() + GRACE.toNanos();
+        }
+    }
+
+    /// Withdraws the node, unless it has landed rows. Call this when no more rows can land.
+    public void close() {
+        Optional<Peer> announced = self;
+        self = Optional.empty();
+        if (announced.isPresent() && store.catalogue.pendingRows() == 0) {
+            awaitBriefly(() -> withdraw(announced.get()));
+        }
+    }
+
+    private void withdraw(Peer peer) {
+        try {
+            table.withdraw(peer);
+        } catch (IOException e) {
+            LOG.log(Level.INFO, "queries name this node for an hour: {0}", e.getMessage());
+        }
+    }
+
+    /// Runs a call under the lock, on another thread.
+    private void awaitBriefly(Runnable call) {
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            lock.lock();
+            try {
+                call.run();
+                return true;
+            } finally {
+                lock.unlock();
+            }
+        });
+        threads.execute(task);
+        try {
+            task.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException _) {
+            LOG.fine("the node goes on while Postgres has not answered its announcement");
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the announcement has failed", e.getCause());
+        }
+    }
+}

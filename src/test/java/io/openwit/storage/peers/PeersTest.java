@@ -1,0 +1,155 @@
+package io.openwit.storage.peers;
+
+import static io.openwit.storage.sql.QueriedLake.ROWS;
+import static io.openwit.storage.sql.QueriedLake.countAndWarning;
+import static io.openwit.storage.sql.QueriedLake.put;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.columnar.Columns;
+import io.openwit.columnar.RandomRows;
+import io.openwit.columnar.Sealer;
+import io.openwit.lake.ledger.PeerTable;
+import io.openwit.lake.ledger.PeerTable.Peer;
+import io.openwit.model.BatchId;
+import io.openwit.model.NodeId;
+import io.openwit.model.Signal;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.StorageNodeTest;
+import io.openwit.storage.config.PeerConfig;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.sql.QueriedLake;
+import io.openwit.tls.Authority;
+import io.openwit.tls.Certificates;
+import io.openwit.tls.ClientTls;
+import io.openwit.tls.ServerTls;
+import io.openwit.tls.ServerTls.ClientCertificates;
+import io.openwit.tls.TlsFiles;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PeersTest {
+    private static final String SILENT = ": the answer may lack the newest rows of storage nodes that do not answer: ";
+
+    @TempDir
+    Path dir;
+
+    private QueriedLake nodes;
+    private PeerTable table;
+
+    @BeforeEach
+    void start() throws Exception {
+        nodes = new QueriedLake(dir);
+        table = nodes.lake.lake.queries().peers();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        nodes.close();
+    }
+
+    @Test
+    void stoppedNodeIsNamedOnlyWhileItMayHaveLandedRows() throws Exception {
+        RunningStorage s1 = nodes.start("s1");
+        RunningStorage s2 = nodes.start("s2");
+        put(s2, "n1", 1);
+        BatchId origin = BatchId.parse("gateway-5e0f93aa-3-1");
+        Set<BatchId> names = Set.of(origin, BatchId.parse("n1-5e0f93aa-3-2"));
+        Peers peers = s1.node.peers().orElseThrow();
+        assertThat(peers.landedAnywhere(names)).isEqualTo(new Peers.Found(Set.of(origin), List.of()));
+
+        nodes.stop(s2);
+        assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s2");
+        assertThat(peers.landedAnywhere(names).silent()).containsExactly(new NodeId("s2"));
+
+        s2 = nodes.start("s2");
+        assertThat(countAndWarning(s1)).isEqualTo("" + ROWS);
+        assertThat(RunningStorage.files(dir.resolve("s1/tmp"), ".parquet")).isEmpty();
+
+        s2.convertAll();
+        nodes.stop(s2);
+        assertThat(countAndWarning(s1)).isEqualTo("" + ROWS);
+    }
+
+    @Test
+    void nodeThatHangsIsNamedUntilItIsForgotten() throws Exception {
+        PeerConfig impatient = new PeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMillis(200));
+        RunningStorage s1 = nodes.start("s1", nodes.config("s1").withPeers(impatient), Optional.empty());
+        try (ServerSocket hanging = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            table.announce(new Peer(new NodeId("s9"), "127.0.0.1", hanging.getLocalPort(), false, "secret"));
+
+            table.forget(Announcer.FORGET_AFTER);
+            assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s9");
+
+            table.forget(Duration.ZERO);
+            assertThat(countAndWarning(s1)).isEqualTo("0");
+        }
+    }
+
+    @Test
+    void onlyTheSecretOpensTheLandedRows() throws Exception {
+        StorageConfig config = nodes.config("s1");
+        nodes.start("s1", config, Optional.of("token-of-a-sender"::equals));
+        Peer announced = table.all().getFirst();
+
+        try (PeerCall call = new PeerCall(announced, config.peers(), PeerMessages.NAMES)) {
+            assertThat(call.next()).isEmpty();
+        }
+        for (String wrong : List.of("token-of-a-sender", "")) {
+            Peer peer = new Peer(announced.node(), announced.host(), announced.port(), false, wrong);
+            try (PeerCall call = new PeerCall(peer, config.peers(), PeerMessages.NAMES)) {
+                assertThatThrownBy(call::next).hasMessageStartingWith("UNAUTHENTICATED");
+            }
+        }
+        try (PeerCall call = new PeerCall(announced, config.peers(), "copies\nlogs time 1")) {
+            assertThatThrownBy(call::next).hasMessageStartingWith("INVALID_ARGUMENT");
+        }
+    }
+
+    @Test
+    void largeCopyArrivesOverTlsFromANodeWhoseCertificateIsTrusted() throws Exception {
+        RunningStorage plain = nodes.start("s2");
+        Columns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
+        put(plain, Signal.LOGS, StorageNodeTest.metadata("t1", "n1-5e0f93aa-3-1", rows.rows()),
+                rows.seal(new Sealer()).rows());
+        nodes.stop(plain);
+        Authority authority = new Authority(Files.createDirectory(dir.resolve("tls")), "ca");
+        TlsFiles files = authority.sign("s2").trusting(authority);
+        ServerTls door =
+                new Certificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
+        RunningStorage distrusting = nodes.start("s2", nodes.config("s2").withTls(Optional.of(door)), Optional.empty());
+        PeerConfig trust = new PeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
+
+        RunningStorage s1 = nodes.start(
+                "s1", nodes.config("s1").withTls(Optional.of(door)).withPeers(trust), Optional.empty());
+
+        assertThat(countAndWarning(s1)).isEqualTo("20000");
+        assertThat(s1.telemetry.metrics().lake.peerBytes.get()).isGreaterThan(PeerMessages.MAX_MESSAGE_BYTES);
+        assertThat(countAndWarning(distrusting)).isEqualTo(20000 + SILENT + "s1");
+    }
+
+    @Test
+    void damagedLandingFileOfAnotherNodeFailsTheQuery() throws Exception {
+        RunningStorage s1 = nodes.start("s1");
+        put(nodes.start("s2"), "n1", 1);
+        Path landing = RunningStorage.files(dir.resolve("s2/landing"), ".land").getFirst();
+        byte[] bytes = Files.readAllBytes(landing);
+        bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("acme")] ^= 1;
+        Files.write(landing, bytes);
+
+        assertThatThrownBy(() -> countAndWarning(s1))
+                .hasMessageStartingWith("storage node s2: the answer would lack rows");
+    }
+}
