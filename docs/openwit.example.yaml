@@ -429,6 +429,10 @@ lake:
   # internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog or another
   # engine does, and the node only drops old days
   maintenance: internal
+  # HOST or HOST:PORT at which the queries of other storage nodes reach this one; by default the host of
+  # storage_node.flight.bind_addr, and for 0.0.0.0 that of networking.advertise_address or else the address of the
+  # machine's name
+  advertise_address: ""
   catalog:
     # address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes
     uri: ""
