@@ -232,6 +232,8 @@ normalisation:
 archive:
   # whether the archive, which is the long-term WAL, is written
   enabled: true
+  # s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute
+  url: ""
   retention:
     # days that the archive keeps
     days: 7

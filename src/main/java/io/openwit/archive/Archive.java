@@ -29,6 +29,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -130,6 +131,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private long commitAtNanos;
     private long nextCommitNanos;
     private volatile long archivedBytes;
+    private Consumer<LocalDate> beforeDeletion = _ -> {};
 
     /// @param follower follower of the WAL with the name `archive`, which reads rows; owned by this object
     /// @param random randomizes the pauses after failures
@@ -171,6 +173,11 @@ public final class Archive implements Stepper, AutoCloseable {
             LOG.warning("archive gap: file=" + gap.file() + " bytes=" + gap.bytes()
                     + " reason=the archive was disabled");
         }
+    }
+
+    /// Sets what is told of each day before retention deletes it. Call this before the first step.
+    public void beforeDeletion(Consumer<LocalDate> listener) {
+        beforeDeletion = listener;
     }
 
     /// The WAL position up to which everything is forced in the archive, in bytes since the WAL began. Thread-safe.
@@ -276,6 +283,7 @@ public final class Archive implements Stepper, AutoCloseable {
             note(null, 0);
             forget();
         }
+        days.forEach(beforeDeletion);
     }
 
     private boolean compact(long now) {

@@ -6,10 +6,8 @@ import io.openwit.disk.Disk;
 import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.BatchIds;
 import io.openwit.handoff.Resender;
-import io.openwit.model.BatchId;
 import io.openwit.model.MalformedBatchException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -37,14 +35,6 @@ public final class ArchiveRestore {
     private final BatchIds chosen = new BatchIds();
     /// The files that were reported as missing.
     private final Set<Path> missing = new HashSet<>();
-
-    private long batches;
-    private long answered;
-    private long answeredBefore;
-    private long refused;
-    private long damaged;
-    private long rows;
-    private long bytes;
 
     /// The progress of a restore.
     ///
@@ -116,49 +106,26 @@ public final class ArchiveRestore {
     /// @param restored the batches that are not sent again; takes those that the endpoint has taken completely
     /// @throws IOException the endpoint or the disk failed; call this again to resume
     public Counts run(Resender endpoint, AnsweredBatches restored) throws IOException, InterruptedException {
-        if (restored.size() > 0) {
-            listener.resumed(restored.size());
-        }
-        Resender.AnswerListener answers = new Resender.AnswerListener() {
-            @Override
-            public void answered(BatchId id) throws IOException {
-                restored.add(id);
-                answered++;
-            }
-
-            @Override
-            public void answeredInPart(BatchId id) {
-                refused++;
-            }
-        };
-        endpoint.listen(answers, why -> {
-            refused++;
-            listener.refused(why);
-        });
-        endpoint.resume(restored);
+        Resending resending = new Resending(endpoint, restored, listener);
         try {
             for (LocalDate date : reader.days()) {
                 for (Set<Key> portion : reader.portions(date, selection)) {
-                    restore(date, portion, endpoint, restored);
+                    restore(date, portion, resending);
                 }
             }
             endpoint.awaitAnswers();
         } catch (IOException e) {
             throw endpoint.giveUpAfter(e);
         }
-        return counts();
+        return resending.counts();
     }
 
-    private Counts counts() {
-        return new Counts(batches, answered, answeredBefore, refused, damaged, rows, bytes);
-    }
-
-    private void restore(LocalDate date, Set<Key> portion, Resender endpoint, AnsweredBatches restored)
+    private void restore(LocalDate date, Set<Key> portion, Resending resending)
             throws IOException, InterruptedException {
         chosen.clear();
         ArchiveReader.Day day = reader.read(date, portion);
         day.damages().forEach(damages);
-        for (int attempt = 1; !restore(day, attempt == ArchiveReader.MAX_ATTEMPTS, endpoint, restored); attempt++) {
+        for (int attempt = 1; !restore(day, attempt == ArchiveReader.MAX_ATTEMPTS, resending); attempt++) {
             // A listed file has disappeared: it was merged into another one, or its day was deleted.
             day = reader.read(date, portion);
         }
@@ -166,19 +133,14 @@ public final class ArchiveRestore {
 
     /// @param isLast whether a missing file counts as damage
     /// @return false if a file is missing and the day has to be read again
-    private boolean restore(ArchiveReader.Day day, boolean isLast, Resender endpoint, AnsweredBatches restored)
+    private boolean restore(ArchiveReader.Day day, boolean isLast, Resending resending)
             throws IOException, InterruptedException {
         try (OpenStreams streams = new OpenStreams(reader.disk())) {
             for (Placed next : inOrderOfArrival(day)) {
                 // The archive can contain a batch twice if its state was lost after a crash.
-                if (!chosen.contains(next.batch.id()) && scope.takes(next.file, next.batch)) {
-                    if (restored.contains(next.batch.id())) {
-                        answeredBefore++;
-                    } else if (!send(next, streams, isLast, endpoint)) {
-                        return false;
-                    }
-                    batches++;
-                    listener.sent(counts());
+                if (!chosen.contains(next.batch.id()) && scope.takes(next.file, next.batch)
+                        && !resending.skipsAnswered(next.batch) && !send(next, streams, isLast, resending)) {
+                    return false;
                 }
                 if (!chosen.contains(next.batch.id())) {
                     listener.passed(next.batch);
@@ -198,7 +160,7 @@ public final class ArchiveRestore {
     }
 
     /// @return false if the file is missing, unless that counts as damage
-    private boolean send(Placed placed, OpenStreams streams, boolean isLast, Resender endpoint)
+    private boolean send(Placed placed, OpenStreams streams, boolean isLast, Resending resending)
             throws IOException, InterruptedException {
         ArchivedFile file = placed.file;
         Archived batch = placed.batch;
@@ -207,22 +169,18 @@ public final class ArchiveRestore {
             stream = streams.of(file.path());
         } catch (NoSuchFileException _) {
             if (isLast) {
-                damaged++;
                 if (missing.add(file.path())) {
                     damages.accept(new ArchiveDamage(file.path(), 0, file.rows(), "the file is missing"));
                 }
+                resending.countDamaged();
             }
             return isLast;
         }
         try {
-            ByteBuffer messages = stream.messages(batch);
-            OriginNote split = OriginNote.split(messages);
-            endpoint.send(batch.id(), split.origin(), file.tenant(), file.signal(), batch.rows(), split.sealed());
-            rows += batch.rows();
-            bytes += messages.remaining();
+            resending.send(file.tenant(), file.signal(), batch, stream.noted(batch));
         } catch (MalformedBatchException e) {
-            damaged++;
             damages.accept(new ArchiveDamage(file.path(), batch.offset(), batch.rows(), e.getMessage() + "; not sent"));
+            resending.countDamaged();
         }
         return true;
     }

@@ -31,6 +31,10 @@ public record ArchiveSelection(
         return day.isEmpty() || day.get().equals(candidate);
     }
 
+    public boolean holds(TenantId candidate, Signal its) {
+        return holds(new Key(candidate, its));
+    }
+
     boolean holds(Key stream) {
         return (tenant.isEmpty() || tenant.get().equals(stream.tenant()))
                 && (signal.isEmpty() || signal.get() == stream.signal());

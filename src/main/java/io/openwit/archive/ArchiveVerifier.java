@@ -7,6 +7,7 @@ import io.openwit.columnar.read.BatchOpener;
 import io.openwit.columnar.read.SealedMessages;
 import io.openwit.handoff.UniqueRows;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -22,6 +23,9 @@ import org.apache.arrow.vector.ipc.ArrowReader;
 /// Verifies an archive. It reads every byte and checks lengths, checksums, batch ids and row counts, and it opens every
 /// batch as Arrow data. It changes nothing, and a running node may be writing to the archive. Not thread-safe.
 public final class ArchiveVerifier {
+    /// A greater length of a batch with its note means damage.
+    public static final long MAX_BATCH_BYTES = ArchivedStream.MAX_BATCH_BYTES;
+
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
@@ -128,32 +132,40 @@ public final class ArchiveVerifier {
                 throw new MalformedBatchException("batch " + batch.id() + " begins at " + batch.offset()
                         + ", but the previous one ends at " + expectedOffset);
             }
-            ByteBuffer messages = stream.messages(batch);
-            if (!stream.noteIsWhole(file.signal(), batch, messages)) {
-                throw new MalformedBatchException("the note of batch " + batch.id() + " is damaged");
-            }
-            int rows = rowsOf(file, OriginNote.split(messages).sealed());
-            if (rows != batch.rows()) {
-                throw new MalformedBatchException(
-                        "batch " + batch.id() + " holds " + rows + " rows, but the catalogue says " + batch.rows());
-            }
+            verify(file.signal(), batch, stream.noted(batch));
         } catch (MalformedBatchException e) {
             damages.accept(new ArchiveDamage(file.path(), batch.offset(), batch.rows(), words(e)));
         }
     }
 
+    /// Checks every byte of one batch, and opens it as Arrow data.
+    ///
+    /// @param noted its note and its messages, from position to limit
+    public static void verify(Signal signal, Archived batch, ByteBuffer noted) throws MalformedBatchException {
+        ByteBuffer messages = ArchivedStream.messages(batch, noted);
+        byte[] note = BatchNote.of(batch, messages.remaining()).message(signal, messages);
+        if (!noted.slice(noted.position(), noted.remaining() - messages.remaining()).equals(ByteBuffer.wrap(note))) {
+            throw new MalformedBatchException("the note of batch " + batch.id() + " is damaged");
+        }
+        int rows = rowsOf(signal, OriginNote.split(messages).sealed());
+        if (rows != batch.rows()) {
+            throw new MalformedBatchException(
+                    "batch " + batch.id() + " holds " + rows + " rows, but the catalogue says " + batch.rows());
+        }
+    }
+
     /// Opens the batch and reads every column.
-    private static int rowsOf(ArchivedFile file, ByteBuffer messages) throws MalformedBatchException {
+    private static int rowsOf(Signal signal, ByteBuffer messages) throws MalformedBatchException {
         // This call checks the lengths in the messages first, because Arrow allocates whatever length a message
         // declares.
         SealedMessages.of(messages);
         BufferAllocator allocator = new RootAllocator(UniqueRows.MAX_BYTES);
         int rows;
-        try (ArrowReader opened = BatchOpener.open(file.signal(), messages, allocator)) {
+        try (ArrowReader opened = BatchOpener.open(signal, messages, allocator)) {
             rows = opened.loadNextBatch() ? opened.getVectorSchemaRoot().getRowCount() : 0;
         } catch (IOException | RuntimeException e) {
             // Arrow throws many kinds of exceptions on malformed input.
-            throw new MalformedBatchException("a batch of " + file.signal().label() + " cannot be opened", e);
+            throw new MalformedBatchException("a batch of " + signal.label() + " cannot be opened", e);
         }
         // The allocator is closed only after a success. Arrow can leak buffers of a malformed batch, and closing the
         // allocator would then fail too.

@@ -4,7 +4,6 @@ import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.MalformedBatchException;
-import io.openwit.model.Signal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,6 +29,11 @@ final class ArchivedStream implements Closeable {
         return file.size();
     }
 
+    /// As [DiskFile#read].
+    int read(ByteBuffer into, long offset) throws IOException {
+        return file.read(into, offset);
+    }
+
     /// Reads bytes from `offset` into a new buffer; fewer if the file ends before.
     ByteBuffer bytes(long offset, int length) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
@@ -42,23 +46,26 @@ final class ArchivedStream implements Closeable {
     ///
     /// @throws MalformedBatchException the data differs from what was written
     ByteBuffer messages(Archived entry) throws IOException, MalformedBatchException {
+        return messages(entry, noted(entry));
+    }
+
+    /// Reads the note and the messages of a batch into a new buffer, without checking them.
+    ByteBuffer noted(Archived entry) throws IOException, MalformedBatchException {
         if (entry.length() > MAX_BATCH_BYTES) {
             throw new MalformedBatchException("batch " + entry.id() + " has " + entry.length()
                     + " bytes, the limit is " + MAX_BATCH_BYTES);
         }
-        ByteBuffer bytes = bytes(entry.offset(), (int) entry.length());
+        return bytes(entry.offset(), (int) entry.length());
+    }
+
+    /// As [#messages(Archived)], for a note and messages that are in memory.
+    static ByteBuffer messages(Archived entry, ByteBuffer bytes) throws MalformedBatchException {
         BatchNote.Found found = BatchNote.at(bytes);
         if (!found.entry(entry.file(), entry.offset()).equals(entry)) {
             throw new MalformedBatchException("the catalogue has batch " + entry.id() + " with " + entry.rows()
                     + " rows and " + entry.length() + " bytes here, but the file has another one: " + found.note());
         }
         return found.messages(bytes);
-    }
-
-    /// Whether the note before a batch is exactly the one that belongs to these messages.
-    boolean noteIsWhole(Signal signal, Archived entry, ByteBuffer messages) throws IOException {
-        byte[] note = BatchNote.of(entry, messages.remaining()).message(signal, messages);
-        return bytes(entry.offset(), (int) entry.length() - messages.remaining()).equals(ByteBuffer.wrap(note));
     }
 
     @Override

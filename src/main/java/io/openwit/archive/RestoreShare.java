@@ -4,6 +4,7 @@ import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.handoff.Destination;
 import io.openwit.handoff.EndpointHistory;
 import io.openwit.handoff.FlightEndpoint;
+import io.openwit.model.TenantId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,7 +91,11 @@ public final class RestoreShare implements ArchiveRestore.Scope {
 
     @Override
     public boolean takes(ArchivedFile file, Archived batch) {
-        Optional<Destination> owner = history.ownerOf(batch.id(), batch.position(), file.tenant());
+        return takes(file.tenant(), batch);
+    }
+
+    public boolean takes(TenantId tenant, Archived batch) {
+        Optional<Destination> owner = history.ownerOf(batch.id(), batch.position(), tenant);
         if (sendsAll) {
             warnOnce(owner);
             return true;

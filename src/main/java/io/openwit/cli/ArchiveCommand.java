@@ -6,15 +6,19 @@ import io.openwit.archive.ArchiveSelection;
 import io.openwit.archive.ArchiveVerifier;
 import io.openwit.archive.ArchivedFile;
 import io.openwit.archive.CatalogueEntry.Archived;
+import io.openwit.archive.bucket.BucketListing;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.config.ConfigException;
 import io.openwit.disk.FileDisk;
+import io.openwit.objects.ObjectStore;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import io.openwit.process.SystemClocks;
 import io.openwit.wal.LostSectors;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
@@ -22,9 +26,11 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /// `archive ls`, `archive verify` and `archive restore`.
@@ -97,15 +103,48 @@ final class ArchiveCommand extends CommandGroup {
         @Mixin
         ArchiveOptions archiveOptions = new ArchiveOptions();
 
+        @Option(names = "--config", paramLabel = "FILE", description = "For a bucket: a file with object_store.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--set",
+                paramLabel = "KEY=VALUE",
+                description = "For a bucket: replaces a value of the file. Can be given several times.")
+        private java.util.List<String> sets = java.util.List.of();
+
+        /// Whether the command reads the batches, and not only what lists them.
+        abstract boolean verifies();
+
         /// @return whether nothing is damaged
         abstract boolean print(ArchiveSelection selection) throws CommandException, IOException;
 
         @Override
-        public final Integer call() throws CommandException {
+        public final Integer call() throws CommandException, ConfigException, InterruptedException {
+            ArchiveSelection selection = archiveOptions.selection();
+            if (!archiveOptions.isBucket() && (file != null || !sets.isEmpty())) {
+                throw CommandException.usage("--config and --set apply only to an archive in a bucket");
+            }
             try {
-                return print(archiveOptions.selection()) ? ExitCode.DONE : ExitCode.FAILED;
+                boolean isWhole = archiveOptions.isBucket() ? printBucket(selection) : print(selection);
+                return isWhole ? ExitCode.DONE : ExitCode.FAILED;
             } catch (IOException e) {
                 throw archiveOptions.unreadable(e);
+            }
+        }
+
+        private boolean printBucket(ArchiveSelection selection)
+                throws CommandException, ConfigException, IOException, InterruptedException {
+            String verb = verifies() ? "verifying" : "listing";
+            try (ObjectStore store = ArchiveOptions.connect(file, sets);
+                    ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, Unit.BYTES)) {
+                PrintWriter out = spec.commandLine().getOut();
+                ArchiveDamages damages = new ArchiveDamages(spec.commandLine().getErr());
+                new BucketListing(out, damages::print)
+                        .print(archiveOptions.open(store), selection, verifies(), bar::add);
+                if (verifies() && damages.isEmpty()) {
+                    out.println("no damage found");
+                }
+                return damages.isEmpty();
             }
         }
     }
@@ -113,6 +152,11 @@ final class ArchiveCommand extends CommandGroup {
     /// `archive ls DIR`.
     @Command(name = "ls", description = "Lists days and files with their contents. Reads only the catalogues.")
     static final class List extends Listing {
+        @Override
+        boolean verifies() {
+            return false;
+        }
+
         @Override
         boolean print(ArchiveSelection selection) throws CommandException, IOException {
             ArchiveReader reader = archiveOptions.open(new LostSectors(new FileDisk()));
@@ -133,6 +177,11 @@ final class ArchiveCommand extends CommandGroup {
             name = "verify",
             description = "Reads every byte and opens every batch. Exit code 1 if something is damaged.")
     static final class Verify extends Listing {
+        @Override
+        boolean verifies() {
+            return true;
+        }
+
         @Override
         boolean print(ArchiveSelection selection) throws CommandException, IOException {
             try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "verifying", Unit.BYTES)) {

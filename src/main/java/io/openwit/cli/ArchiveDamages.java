@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.archive.ArchiveDamage;
+import io.openwit.archive.bucket.BucketReader;
 import java.io.PrintWriter;
 
 /// Prints each damage of an archive, and counts them.
@@ -17,8 +18,15 @@ final class ArchiveDamages {
     }
 
     void print(ArchiveDamage damage) {
+        print(damage.file().toString(), damage.offset(), damage.rows(), damage.what());
+    }
+
+    void print(BucketReader.Damage damage) {
+        print(damage.object().toString(), damage.offset(), damage.rows(), damage.what());
+    }
+
+    private void print(String name, long offset, long rows, String what) {
         count++;
-        err.println("damaged: " + damage.file() + " at " + damage.offset()
-                + (damage.rows() < 0 ? "" : ", " + damage.rows() + " rows lost") + ": " + damage.what());
+        err.println("damaged: " + name + " at " + offset + (rows < 0 ? "" : ", " + rows + " rows lost") + ": " + what);
     }
 }

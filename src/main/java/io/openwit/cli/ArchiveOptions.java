@@ -2,15 +2,25 @@ package io.openwit.cli;
 
 import io.openwit.archive.ArchiveReader;
 import io.openwit.archive.ArchiveSelection;
+import io.openwit.archive.bucket.BucketReader;
+import io.openwit.config.ConfigException;
+import io.openwit.config.Overrides;
+import io.openwit.config.rules.LakeRules;
 import io.openwit.disk.Disk;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectStores;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.objects.ObjectsRefusedException;
 import io.openwit.process.CommandException;
+import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.LocalDate;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -18,8 +28,11 @@ import picocli.CommandLine.Parameters;
 
 /// The archive that a command reads, and the part of it.
 final class ArchiveOptions {
-    @Parameters(paramLabel = "DIR", description = "The data directory of a node, or its subdirectory archive.")
-    private Path directory;
+    @Parameters(
+            paramLabel = "DIR",
+            description = "The data directory of a node, or its subdirectory archive. Or archive.url, with /NODE for"
+                    + " one node: s3://BUCKET/PATH[/NODE] or file:///PATH[/NODE].")
+    private String source;
 
     @Option(names = "--day", paramLabel = "D",
             description = "A UTC day of arrival, such as 2026-11-24. Default: all.")
@@ -31,7 +44,34 @@ final class ArchiveOptions {
     @Option(names = "--signal", paramLabel = "S", description = "logs, traces or metrics. Default: all.")
     private @Nullable String signal;
 
+    boolean isBucket() {
+        return source.contains("://");
+    }
+
+    /// The caller closes the store.
+    ///
+    /// @param file a configuration with the section `object_store`
+    static ObjectStore connect(@Nullable Path file, List<String> sets) throws ConfigException {
+        Overrides overrides = new Overrides(System.getenv(), sets, Optional.empty(), Optional.empty());
+        return new ObjectStores(LakeRules.buckets(Optional.ofNullable(file), overrides), new Metrics());
+    }
+
+    BucketReader open(ObjectStore store) throws CommandException {
+        try {
+            BucketReader reader = new BucketReader(store, ObjectUrl.parse(source));
+            if (reader.isEmpty()) {
+                throw CommandException.failed("there is no archive in " + source);
+            }
+            return reader;
+        } catch (IllegalArgumentException | ObjectsRefusedException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        } catch (IOException e) {
+            throw unreadable(e);
+        }
+    }
+
     ArchiveReader open(Disk disk) throws CommandException {
+        Path directory = Path.of(source);
         if (!Files.isDirectory(directory)) {
             throw CommandException.usage(directory
                     + " is not a directory: give a node's data directory, or its subdirectory archive");
@@ -67,6 +107,6 @@ final class ArchiveOptions {
     }
 
     CommandException unreadable(IOException e) {
-        return CommandException.failed("the archive in " + directory + " cannot be read: " + e.getMessage(), e);
+        return CommandException.failed("the archive in " + source + " cannot be read: " + e.getMessage(), e);
     }
 }

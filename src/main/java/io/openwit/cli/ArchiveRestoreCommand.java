@@ -6,11 +6,14 @@ import io.openwit.archive.ArchiveRestore;
 import io.openwit.archive.ArchiveSelection;
 import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.archive.RestoreShare;
+import io.openwit.archive.bucket.BucketReader;
+import io.openwit.archive.bucket.BucketRestore;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.config.ConfigException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileDisk;
+import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.Destination;
 import io.openwit.handoff.EndpointHistory;
 import io.openwit.handoff.FlightEndpoint;
@@ -18,6 +21,9 @@ import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.OutputResender;
 import io.openwit.handoff.Resender;
 import io.openwit.handoff.flight.FlightResender;
+import io.openwit.handoff.select.Selection;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectUrl;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputRestore;
 import io.openwit.process.CommandException;
@@ -29,10 +35,13 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -104,7 +113,8 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
             names = "--state",
             paramLabel = "FILE",
             description = "The file that keeps the answers until the restore is complete. Default:"
-                    + " restore-HOST-PORT.state or restore-output-NAME-KEY.state in the archive.")
+                    + " restore-HOST-PORT.state or restore-output-NAME-KEY.state in the archive; for a"
+                    + " bucket, restore-KEY.state in the working directory.")
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
@@ -162,9 +172,12 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         ArchiveSelection selection =
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
-        Optional<OutputConfig> output = outputOptions.read(spec, "--gaps", "--all-rows");
+        Optional<OutputConfig> output = outputOptions.read(spec, archiveOptions.isBucket(), "--gaps", "--all-rows");
         Disk disk = new LostSectors(new FileDisk());
         try (ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, "restoring", Unit.ROWS)) {
+            if (archiveOptions.isBucket()) {
+                return fromBucket(disk, output, selection, bar) ? ExitCode.DONE : ExitCode.FAILED;
+            }
             boolean hasEverything = output.isPresent()
                     ? toOutput(disk, output.get(), selection, bar)
                     : toStorage(disk, selection, bar);
@@ -181,6 +194,78 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         bar.expect(() -> reader.sum(
                 selection, file -> file.batches().stream().filter(selection::holds).mapToLong(Archived::rows).sum()));
         return reader;
+    }
+
+    // --- from a bucket
+
+    private boolean fromBucket(Disk disk, Optional<OutputConfig> output, ArchiveSelection selection, ProgressBar bar)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        if (gaps) {
+            throw CommandException.usage("--gaps needs the data directory of the node, because only that has the gaps"
+                    + " of its outputs; select their time with --from and --to");
+        }
+        try (ObjectStore store = outputOptions.objects()) {
+            BucketReader reader = archiveOptions.open(store);
+            return output.isPresent()
+                    ? toOutput(disk, reader, new OutputRestore.Request(output.get(), selection, allRows, false), bar)
+                    : toStorage(disk, reader, selection, bar);
+        }
+    }
+
+    private boolean toOutput(Disk disk, BucketReader reader, OutputRestore.Request request, ProgressBar bar)
+            throws CommandException, IOException, InterruptedException {
+        Selection rows = request.selection();
+        String target = "output " + request.output().keyOf(rows, request.part().toString());
+        Printer printer = new Printer(usualState(reader, target), bar);
+        BucketRestore restore = new BucketRestore(
+                reader, request.part(), (_, tenant, signal, _) -> rows.takes(tenant, signal), printer,
+                printer.damages::print);
+        try (OutputResender connection = OutputOptions.connect(request.output(), rows);
+                AnsweredBatches answered = AnsweredBatches.open(disk, printer.answers, target)) {
+            ArchiveRestore.Counts counts;
+            try {
+                counts = restore.run(connection, answered);
+                printer.printSum(counts, "");
+            } finally {
+                OutputOptions.print(connection, spec);
+            }
+            // An OTLP backend stores a repeat, so the answers stay until it has everything.
+            boolean isComplete = counts.complete() && printer.damages.isEmpty();
+            if (isComplete) {
+                answered.remove();
+            }
+            return isComplete;
+        }
+    }
+
+    private boolean toStorage(Disk disk, BucketReader reader, ArchiveSelection selection, ProgressBar bar)
+            throws CommandException, IOException, InterruptedException {
+        HandoffConfig config = config();
+        Printer printer = new Printer(usualState(reader, config.endpoint().toString()), bar);
+        Map<ObjectUrl, RestoreShare> shares = new LinkedHashMap<>();
+        for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
+            shares.put(node.getKey(), all ? RestoreShare.all() : share(node.getValue(), config.endpoint()));
+        }
+        BucketRestore restore = new BucketRestore(
+                reader, selection,
+                (node, tenant, _, batch) -> Objects.requireNonNull(shares.get(node)).takes(tenant, batch), printer,
+                printer.damages::print);
+        ArchiveRestore.Counts counts;
+        try (Resender resender = new FlightResender(config, clocks);
+                AnsweredBatches answered = AnsweredBatches.open(disk, printer.answers, resender.endpoint())) {
+            counts = restore.run(resender, answered);
+            answered.remove();
+        }
+        shares.forEach((node, share) -> share.leftOut()
+                .forEach(line -> printer.out.println("left out of " + node.name() + ": " + line)));
+        printer.printSum(counts, "; " + counts.rows() + " rows, " + counts.bytes() + " bytes");
+        return counts.complete() && printer.damages.isEmpty()
+                && shares.values().stream().noneMatch(RestoreShare::hasLeftOutUnknown);
+    }
+
+    private static Path usualState(BucketReader reader, String target) {
+        return Path.of("restore-" + HexFormat.of().toHexDigits((reader.url() + " " + target).hashCode()) + ".state")
+                .toAbsolutePath();
     }
 
     // --- to an output
@@ -246,16 +331,25 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
     }
 
     private RestoreShare share(Disk disk, ArchiveReader reader, FlightEndpoint to) throws CommandException {
-        Consumer<String> warnings = line -> spec.commandLine().getErr().println("openwit: warning: " + line);
         try {
-            EndpointHistory history = EndpointHistory.read(disk, reader.directory(), warnings);
+            return share(EndpointHistory.read(disk, reader.directory(), this::warn), to);
+        } catch (IOException e) {
+            throw archiveOptions.unreadable(e);
+        }
+    }
+
+    private void warn(String line) {
+        spec.commandLine().getErr().println("openwit: warning: " + line);
+    }
+
+    private RestoreShare share(EndpointHistory recorded, FlightEndpoint to) throws CommandException {
+        try {
+            EndpointHistory history = recorded;
             if (assumed != null) {
                 history = history.assuming(
                         Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList());
             }
-            return RestoreShare.of(history, name(), to, warnings);
-        } catch (IOException e) {
-            throw archiveOptions.unreadable(e);
+            return RestoreShare.of(history, name(), to, this::warn);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }

@@ -5,6 +5,7 @@ import io.openwit.config.Overrides;
 import io.openwit.config.rules.NamedOutput;
 import io.openwit.handoff.OutputResender;
 import io.openwit.handoff.select.Selection;
+import io.openwit.objects.ObjectStore;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputResenders;
 import io.openwit.process.CommandException;
@@ -27,7 +28,8 @@ final class OutputOptions {
     /// The output that `--forward` adds.
     private static final String FORWARD = "forward";
 
-    private static final Set<String> OWN = Set.of("--output", "--config", "--set", "--forward");
+    private static final Set<String> OWN = Set.of("--output", "--forward");
+    private static final Set<String> CONFIGURATION = Set.of("--config", "--set");
 
     /// The options for storage. The configuration says these things for an output.
     private static final Set<String> FOR_STORAGE = Set.of(
@@ -37,13 +39,16 @@ final class OutputOptions {
     @Option(names = "--output", paramLabel = "NAME", description = "Sends to this output of the node, not to storage.")
     private @Nullable String name;
 
-    @Option(names = "--config", paramLabel = "FILE", description = "With --output: a configuration that has it.")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "A configuration that has the output, or the object_store of an archive in a bucket.")
     private @Nullable Path file;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "With --output: replaces a value of the file. Can be given several times.")
+            description = "With --output or a bucket: replaces a value of the file. Can be given several times.")
     private List<String> sets = List.of();
 
     @Option(
@@ -57,13 +62,20 @@ final class OutputOptions {
     /// @param forOutputs the command's further options that apply only to an output
     /// @throws CommandException options for storage and for an output are mixed
     Optional<OutputConfig> read(CommandSpec command, String... forOutputs) throws CommandException, ConfigException {
+        return read(command, false, forOutputs);
+    }
+
+    /// @param hasBucket whether the command needs the configuration even without an output
+    Optional<OutputConfig> read(CommandSpec command, boolean hasBucket, String... forOutputs)
+            throws CommandException, ConfigException {
         boolean isOutput = name != null || forward != null;
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
             String given = option.longestName();
             if (isOutput && FOR_STORAGE.contains(given)) {
                 throw CommandException.usage(given + " does not apply to an output, which has its configuration");
             }
-            if (!isOutput && (OWN.contains(given) || List.of(forOutputs).contains(given))) {
+            boolean isUnused = CONFIGURATION.contains(given) && !hasBucket;
+            if (!isOutput && (isUnused || OWN.contains(given) || List.of(forOutputs).contains(given))) {
                 throw CommandException.usage(given + " needs --output NAME");
             }
         }
@@ -73,6 +85,11 @@ final class OutputOptions {
         Overrides overrides = new Overrides(System.getenv(), sets, Optional.empty(), Optional.ofNullable(forward));
         return Optional.of(
                 NamedOutput.read(name == null ? FORWARD : name, Optional.ofNullable(file), overrides, System::getenv));
+    }
+
+    /// The store of the configuration's section `object_store`. The caller closes it.
+    ObjectStore objects() throws ConfigException {
+        return ArchiveOptions.connect(file, sets);
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used

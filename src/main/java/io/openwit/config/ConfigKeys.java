@@ -328,6 +328,9 @@ public final class ConfigKeys {
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED =
             key("archive.enabled", BOOLEAN, true,
                     "whether the archive, which is the long-term WAL, is written");
+    public static final ConfigKey<Optional<ObjectUrl>> ARCHIVE_URL = key(
+            "archive.url", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute");
     public static final ConfigKey<Integer> ARCHIVE_DAYS =
             key("archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
     public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = key(

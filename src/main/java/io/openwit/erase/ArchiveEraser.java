@@ -2,6 +2,8 @@ package io.openwit.erase;
 
 import io.openwit.archive.Archive;
 import io.openwit.archive.ArchivedTenant;
+import io.openwit.archive.bucket.BucketErasure;
+import io.openwit.archive.bucket.Shipper;
 import io.openwit.disk.Disk;
 import io.openwit.model.Errands;
 import io.openwit.model.TenantId;
@@ -19,7 +21,8 @@ import java.util.Set;
 ///
 /// @param directory the directory `archive`
 /// @param writer changes the files of one day, on the thread that owns them
-public record ArchiveEraser(Disk disk, Path directory, Writer writer) implements Eraser {
+/// @param bucket empty without `archive.url`
+public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<Shipper> bucket) implements Eraser {
     /// Calls the methods of [ArchivedTenant].
     public interface Writer {
         List<String> days(ArchivedTenant files) throws IOException;
@@ -43,7 +46,7 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer) implements
                     return true;
                 });
             }
-        });
+        }, Optional.empty());
     }
 
     /// For a node with `archive.enabled: false`.
@@ -58,7 +61,12 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer) implements
             public void erase(ArchivedTenant files, String day) throws IOException {
                 files.erase(day, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
             }
-        });
+        }, Optional.empty());
+    }
+
+    /// Returns an eraser that also erases what the shipper has put into the bucket.
+    public ArchiveEraser with(Shipper shipper) {
+        return new ArchiveEraser(disk, directory, writer, Optional.of(shipper));
     }
 
     @Override
@@ -77,14 +85,24 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer) implements
     public Work begin(Erasure erasure) {
         ArchivedTenant files = new ArchivedTenant(disk, directory, erasure.tenant());
         Set<String> erased = new HashSet<>();
-        return () -> {
-            for (String day : writer.days(files)) {
-                if (!erased.contains(day)) {
-                    writer.erase(files, day);
-                    erased.add(day);
+        return new Work() {
+            private Optional<BucketErasure> shipped = Optional.empty();
+
+            @Override
+            public Optional<String> advance() throws IOException {
+                if (shipped.isEmpty()) {
+                    for (String day : writer.days(files)) {
+                        if (!erased.contains(day)) {
+                            writer.erase(files, day);
+                            erased.add(day);
+                        }
+                    }
+                    // The bucket comes second, so that no later pack has batches of the tenant.
+                    shipped = bucket.map(shipper -> shipper.erase(
+                            new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart())));
                 }
+                return shipped.flatMap(BucketErasure::waitsFor);
             }
-            return Optional.empty();
         };
     }
 }

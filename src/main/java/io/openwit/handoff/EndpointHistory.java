@@ -7,6 +7,8 @@ import io.openwit.model.TenantId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -109,8 +111,7 @@ public final class EndpointHistory {
     private static EndpointHistory recorded(Disk disk, Path archive, Consumer<String> damages) throws IOException {
         Path path = archive.resolve(EndpointFile.NAME);
         try {
-            return new EndpointHistory(
-                    EndpointFile.lines(EndpointFile.read(disk, path)).stream().map(Period::parse).toList());
+            return ofLines(EndpointFile.lines(EndpointFile.read(disk, path)));
         } catch (IllegalArgumentException e) {
             damages.accept(damage(path, e));
             return NONE;
@@ -195,6 +196,29 @@ public final class EndpointHistory {
         return new EndpointHistory(all.subList(Math.max(0, all.size() - MAX_LISTS), all.size()));
     }
 
+    /// The history whose [#lines] these are.
+    ///
+    /// @throws IllegalArgumentException a line is not valid
+    public static EndpointHistory ofLines(List<String> lines) {
+        return new EndpointHistory(lines.stream().map(Period::parse).toList());
+    }
+
+    /// The lines of the file, without the checksum.
+    public List<String> lines() {
+        return periods.stream().map(Period::line).toList();
+    }
+
+    /// Adds another history of the node, which may come from another disk. Of two lists with the same beginning, the
+    /// one that has counted for longer stays.
+    public EndpointHistory join(EndpointHistory other) {
+        Map<Period, Period> byBeginning = new LinkedHashMap<>();
+        for (Period period : Stream.concat(periods.stream(), other.periods.stream()).toList()) {
+            byBeginning.merge(period.until(0), period, (a, b) -> a.lastEpoch >= b.lastEpoch ? a : b);
+        }
+        return new EndpointHistory(
+                byBeginning.values().stream().sorted(Comparator.comparingLong(Period::firstEpoch)).toList());
+    }
+
     /// Adds a list for all batches whose endpoint is unknown.
     public EndpointHistory assuming(List<Destination> endpoints) {
         Period earlier = new Period(ANY_NODE, 1, Long.MAX_VALUE, 0, EndpointList.of(endpoints));
@@ -204,9 +228,7 @@ public final class EndpointHistory {
     /// Replaces the file in the archive. It is on disk when this returns.
     public void write(Disk disk, Path archive) throws IOException {
         disk.createDirectories(archive);
-        EndpointFile.write(
-                disk, archive.resolve(EndpointFile.NAME),
-                EndpointFile.text(periods.stream().map(Period::line).toList()));
+        EndpointFile.write(disk, archive.resolve(EndpointFile.NAME), EndpointFile.text(lines()));
     }
 
     /// The endpoint that a batch belongs to, with its last address; empty if it is unknown.

@@ -6,6 +6,8 @@ import io.openwit.archive.Archive;
 import io.openwit.archive.ArchiveConfig;
 import io.openwit.archive.ArchiveIndex;
 import io.openwit.archive.ArchiveScrub;
+import io.openwit.archive.bucket.Shipper;
+import io.openwit.archive.bucket.ShipperConfig;
 import io.openwit.config.ConfigKeys;
 import io.openwit.disk.Disk;
 import io.openwit.disk.PacedScrub;
@@ -14,21 +16,30 @@ import io.openwit.erase.Erasures;
 import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.Errands;
+import io.openwit.objects.ObjectStore;
+import io.openwit.process.StopWatch;
+import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
+import io.openwit.wal.LostSectors;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.logging.Logger;
 
-/// The archive of this ingest node: its follower, its scrub, and its index in Postgres.
+/// The archive of this ingest node: its follower, its scrub, its index in Postgres, and its copy in a bucket.
 final class ArchiveComponent {
     private static final Logger LOG = Logger.getLogger(ArchiveComponent.class.getName());
 
     /// The archive's default limit is one part of this many of its volume.
     private static final int VOLUME_PARTS = 5;
+
+    private static final String SHIPPER = "archive-shipper";
+    private static final long LOOK_NANOS = 5_000_000L;
 
     private final Wiring wiring;
     private final Disk disk;
@@ -36,22 +47,28 @@ final class ArchiveComponent {
     private final Follower follower;
     private final Archive archive;
 
+    /// Empty without `archive.url`.
+    private final Optional<Shipper> shipper;
+
     /// Empty with `archive.enabled: false`. The WAL then keeps nothing for the archive.
     ///
     /// @param walBytes the limit of the WAL
-    static Optional<ArchiveComponent> open(Wiring wiring, Disk disk, Wal wal, long walBytes) throws IOException {
+    static Optional<ArchiveComponent> open(
+            Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket)
+            throws IOException {
         if (!wiring.get(ConfigKeys.ARCHIVE_ENABLED)) {
             wal.followers().release(Archive.NAME);
             return Optional.empty();
         }
-        return Optional.of(new ArchiveComponent(wiring, disk, wal, walBytes));
+        return Optional.of(new ArchiveComponent(wiring, disk, wal, walBytes, bucket));
     }
 
     static Path directory(Wiring wiring) {
         return wiring.directory().resolve("archive");
     }
 
-    private ArchiveComponent(Wiring wiring, Disk disk, Wal wal, long walBytes) throws IOException {
+    private ArchiveComponent(Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket)
+            throws IOException {
         this.wiring = wiring;
         this.disk = disk;
         directory = directory(wiring);
@@ -70,11 +87,32 @@ final class ArchiveComponent {
                         wiring.get(ConfigKeys.ARCHIVE_MAX_LAG).orElse(walBytes / 2),
                         wiring.get(ConfigKeys.ARCHIVE_ON_LAG));
         archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        shipper = bucket.map(this::shipper);
+    }
+
+    private Shipper shipper(ObjectStore store) {
+        ShipperConfig config = new ShipperConfig(
+                directory, wiring.directory().resolve("tmp"), wiring.get(ConfigKeys.ARCHIVE_URL).orElseThrow(),
+                wiring.get(ConfigKeys.NODE_ID_KEY), wiring.get(ConfigKeys.ARCHIVE_DAYS),
+                ShipperConfig.DEFAULT_PACK_BYTES);
+        Shipper own = new Shipper(
+                config, store, new LostSectors(disk),
+                new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), wiring.clocks(),
+                wiring.random(), wiring.telemetry());
+        archive.beforeDeletion(own::beforeDeletion);
+        for (Alarm alarm : List.of(Alarm.WAL_ROWS_LOST, Alarm.STORAGE_ROWS_LOST)) {
+            wiring.telemetry().alarms().advise(alarm, "however, the bucket has the rows that this node or an earlier"
+                    + " disk has shipped: send them with `openwit archive restore " + config.folder()
+                    + " --config FILE` and the same --endpoint");
+        }
+        return own;
     }
 
     void start(Erasures erasures) {
         Errands archiving = new Errands("the archive", archive);
-        erasures.add(ArchiveEraser.of(disk, directory, archive, archiving));
+        ArchiveEraser eraser = ArchiveEraser.of(disk, directory, archive, archiving);
+        erasures.add(shipper.map(eraser::with).orElse(eraser));
+        shipper.ifPresent(own -> wiring.loops().start(SHIPPER, own));
         wiring.loops().start("archive", archiving);
         Telemetry telemetry = wiring.telemetry();
         ArchiveScrub scrub = new ArchiveScrub(directory, disk, wiring.randomOfOneThread(), telemetry.alarms());
@@ -102,6 +140,37 @@ final class ArchiveComponent {
 
     boolean isStalled() {
         return archive.isStalled();
+    }
+
+    /// Whether the bucket has all that is archived, if there is a bucket. If not, the rest is shipped at once.
+    boolean flush() {
+        return shipper.map(Shipper::flush).orElse(true);
+    }
+
+    /// The bucket, in words, if it lacks archived batches.
+    Optional<String> laggard() {
+        return shipper.filter(own -> !own.isShipped()).map(_ -> "archive.url");
+    }
+
+    /// Ships the rest while the bucket makes progress. Call this after [#close].
+    void stopShipper() {
+        if (shipper.isEmpty()) {
+            return;
+        }
+        Shipper own = shipper.get();
+        StopWatch.Peer bucket = wiring.stopWatch().watch("archive.url", () -> !own.isShipped(), own::progress, () -> {});
+        // The first failure may be that of an attempt which began before the stop.
+        long tooMany = own.failures() + 2;
+        while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()
+                && wiring.stopWatch().timeToFlush().isPositive()) {
+            wiring.clocks().pause(LOOK_NANOS);
+        }
+        bucket.forget();
+        if (!own.isShipped()) {
+            LOG.warning("archive.url lacks batches until the next start, so keep this disk: dir=" + directory);
+        }
+        // A request that hangs is not worth the time that the other components need to end.
+        wiring.loops().stop(SHIPPER, Collections.min(List.of(wiring.stopTimeout(), StopWatch.CLOSING)));
     }
 
     /// Whether the follower's thread has ended in time.

@@ -32,6 +32,7 @@ import io.openwit.model.ClusterView;
 import io.openwit.model.Errands;
 import io.openwit.model.NodeId;
 import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectStore;
 import io.openwit.process.AccessWatch;
 import io.openwit.process.CommandException;
 import io.openwit.process.Loops;
@@ -106,9 +107,10 @@ final class IngestComponent {
     /// Opens the WAL, and starts its threads. Opens no door yet.
     ///
     /// @param metadata the caller stops it, after this component
+    /// @param bucket the store of `archive.url`, if that is set
     static IngestComponent start(Wiring wiring, MetadataComponent metadata, HandoffComponent.Target target,
             Predicate<String> gateways,
-            ErasureComponent erasure)
+            ErasureComponent erasure, Optional<ObjectStore> bucket)
             throws IOException, CommandException, InterruptedException {
         Disk disk = new FileDisk();
         IngestConfig config = config(wiring);
@@ -141,7 +143,7 @@ final class IngestComponent {
             }
             throw e;
         }
-        return new IngestComponent(wiring, disk, metadata, node, hasWal, target, gateways, erasure);
+        return new IngestComponent(wiring, disk, metadata, node, hasWal, target, gateways, erasure, bucket);
     }
 
     /// The bytes of the volume that the WAL keeps free.
@@ -183,7 +185,8 @@ final class IngestComponent {
             boolean hadWal,
             HandoffComponent.Target target,
             Predicate<String> gateways,
-            ErasureComponent erasure)
+            ErasureComponent erasure,
+            Optional<ObjectStore> bucket)
             throws IOException, CommandException {
         this.wiring = wiring;
         this.disk = disk;
@@ -203,7 +206,7 @@ final class IngestComponent {
         if (handoff.isEmpty()) {
             letters.openWithoutStorage();
         }
-        archive = ArchiveComponent.open(wiring, disk, wal, config.maxBytes());
+        archive = ArchiveComponent.open(wiring, disk, wal, config.maxBytes(), bucket);
         archive.ifPresent(own -> followers.add(own.follower()));
         Follower toPostgres = wal.follower(METASTORE, false);
         followers.add(toPostgres);
@@ -329,9 +332,10 @@ final class IngestComponent {
         wiring.loops().stop("successor", wiring.stopTimeout());
     }
 
-    /// Whether no batch waits for the writer or for a follower, and Postgres knows that.
+    /// Whether no batch waits for the writer, a follower or the bucket, and Postgres knows that.
     boolean isEmpty() {
-        return node.waiting() == 0 && lagBytes() == 0 && !metastore.hasPositionsToTell();
+        return node.waiting() == 0 && lagBytes() == 0 && !metastore.hasPositionsToTell()
+                && archive.map(ArchiveComponent::flush).orElse(true);
     }
 
     /// Bytes of the WAL that the slowest follower has not processed yet.
@@ -350,9 +354,11 @@ final class IngestComponent {
         return parts;
     }
 
-    /// The outputs that keep the node from being empty, in words.
+    /// The outputs and the bucket that keep the node from being empty, in words.
     List<String> laggards() {
-        return outputs.laggards();
+        List<String> laggards = new ArrayList<>(outputs.laggards());
+        archive.flatMap(ArchiveComponent::laggard).ifPresent(laggards::add);
+        return laggards;
     }
 
     List<RefusedBatches> letters() {
@@ -415,6 +421,7 @@ final class IngestComponent {
         }
         node.close();
         // Stopped last, because they do not use the WAL's files and need not delay its end.
+        archive.ifPresent(ArchiveComponent::stopShipper);
         archive.ifPresent(ArchiveComponent::stopIndex);
         losses.ifPresent(watch -> watch.awaitStop(limit.get()));
         loops.stop("output-loss-watch", limit.get());

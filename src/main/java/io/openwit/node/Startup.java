@@ -12,6 +12,7 @@ import io.openwit.gateway.limits.Quota;
 import io.openwit.handoff.Destination;
 import io.openwit.model.MemberState;
 import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectStore;
 import io.openwit.process.CommandException;
 import io.openwit.process.StopSteps;
 import java.io.IOException;
@@ -244,7 +245,10 @@ final class Startup {
                         .orElseGet(() -> FlightEndpoints.of(wiring.config())),
                 wiring.get(ConfigKeys.FLIGHT_TOKEN_FILE),
                 storage.map(StorageComponent::inside));
-        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure);
+        Optional<ObjectStore> bucket = wiring.get(ConfigKeys.ARCHIVE_URL).isPresent()
+                ? Optional.of(objects.open(ConfigKeys.ARCHIVE_URL))
+                : Optional.empty();
+        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket);
         stops.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest::lagBytes;

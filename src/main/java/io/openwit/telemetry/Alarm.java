@@ -9,6 +9,11 @@ public enum Alarm {
             "admin-token-file",
             "The file of `admin.token_file` has become empty or unreadable. The previous token stays valid.",
             "Put a token into the file."),
+    ARCHIVE_BUCKET_FAILING(
+            "archive-bucket-failing",
+            "The copy of the archive at `archive.url` cannot be written, is more than five minutes behind, or keeps"
+                    + " expired days. Batches wait in the node's own archive, and clients are not affected.",
+            "Bring back the bucket, or correct the rights of the node's keys. The node catches up by itself."),
     ARCHIVE_CANNOT_READ(
             "archive-cannot-read",
             "A batch of the WAL cannot be opened, so it is archived with its duplicate rows.",
@@ -42,6 +47,12 @@ public enum Alarm {
             "archive-index-behind",
             "The list of archive files in Postgres is not up to date. The archive itself is complete.",
             "Repair Postgres. The node catches up by itself."),
+    ARCHIVE_NOT_SHIPPED(
+            "archive-not-shipped",
+            "Rows have left the node's archive before they reached `archive.url`. Storage has its own copy, but"
+                    + " `archive restore` cannot send them.",
+            "Find out why the bucket was behind, and raise `archive.retention.max_bytes` if that deleted the day. Then"
+                    + " delete the file that the alarm names."),
     ARCHIVE_RETENTION_FAILING(
             "archive-retention-failing",
             "An expired day of the archive cannot be deleted, so expired days fill the volume.",

@@ -186,6 +186,14 @@ public final class Metrics {
     public final Counter archiveBytesScrubbed = counter(
             "openwit_archive_bytes_scrubbed_total", "bytes",
             "Bytes of the archive that were checked in the background");
+    public final Counter archiveShippedBytes = counter(
+            "openwit_archive_shipped_bytes_total", "bytes", "Bytes of the packs that were put to `archive.url`");
+    public final Gauge archiveUnshippedBytes = gauge(
+            "openwit_archive_unshipped_bytes", "bytes",
+            "Bytes of archived batches that were not at `archive.url` after the last attempt to ship them");
+    public final Gauge archiveUnshippedSeconds = gauge(
+            "openwit_archive_unshipped_seconds", "seconds",
+            "Age of the oldest archived batch that was not at `archive.url` after the last attempt to ship it");
     public final Counter deadLetterBytesScrubbed = counter(
             "openwit_dead_letters_bytes_scrubbed_total", "bytes",
             "Bytes of dead letters that were checked in the background");

@@ -1,12 +1,16 @@
 package io.openwit.config.rules;
 
 import io.openwit.config.Config;
+import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
+import io.openwit.config.ConfigReader;
 import io.openwit.config.HostPort;
+import io.openwit.config.Overrides;
 import io.openwit.config.Role;
 import io.openwit.lake.LakeConfig;
 import io.openwit.objects.BucketConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +29,11 @@ public final class LakeRules {
                 config.get(ConfigKeys.OBJECTS_REGION),
                 config.get(ConfigKeys.OBJECTS_PATH_STYLE),
                 config.get(ConfigKeys.OBJECTS_CREDENTIALS));
+    }
+
+    /// Reads only the section `object_store`, for a command on a machine that lacks the other files of the node.
+    public static BucketConfig buckets(Optional<Path> file, Overrides overrides) throws ConfigException {
+        return buckets(ConfigReader.read(file, overrides, System::getenv, _ -> List.of()));
     }
 
     /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
@@ -66,6 +75,10 @@ public final class LakeRules {
                     ? ConfigKeys.LAKE_ADVERTISE
                     : ConfigKeys.ADVERTISE;
             mistakes.add(config.where(key) + key.name() + " must be HOST or HOST:PORT of this machine");
+        }
+        if (config.get(ConfigKeys.ARCHIVE_URL).isPresent() && !config.get(ConfigKeys.ARCHIVE_ENABLED)) {
+            mistakes.add(config.where(ConfigKeys.ARCHIVE_URL)
+                    + "archive.url needs archive.enabled, because the node copies its own archive there");
         }
         if (!config.get(ConfigKeys.LAKE_NAMESPACE).matches(NAMESPACE)) {
             mistakes.add(config.where(ConfigKeys.LAKE_NAMESPACE)

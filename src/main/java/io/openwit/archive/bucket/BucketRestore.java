@@ -1,0 +1,79 @@
+package io.openwit.archive.bucket;
+
+import io.openwit.archive.ArchiveRestore;
+import io.openwit.archive.ArchiveSelection;
+import io.openwit.archive.CatalogueEntry.Archived;
+import io.openwit.archive.Resending;
+import io.openwit.archive.bucket.BucketReader.Damage;
+import io.openwit.archive.bucket.BucketReader.Found;
+import io.openwit.handoff.AnsweredBatches;
+import io.openwit.handoff.Resender;
+import io.openwit.model.MalformedBatchException;
+import io.openwit.model.Signal;
+import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectUrl;
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/// Sends the batches in a bucket to storage or to an output, each once and with its original id, as [ArchiveRestore]
+/// does with those on a disk. Owned by one thread.
+public final class BucketRestore {
+    private final BucketReader reader;
+    private final ArchiveSelection selection;
+    private final Scope scope;
+    private final ArchiveRestore.Listener listener;
+    private final Consumer<Damage> damages;
+
+    /// Says which of the selected batches belong to the endpoint.
+    public interface Scope {
+        /// @param folder `URL/NODE`
+        boolean takes(ObjectUrl folder, TenantId tenant, Signal signal, Archived batch);
+    }
+
+    public BucketRestore(
+            BucketReader reader,
+            ArchiveSelection selection,
+            Scope scope,
+            ArchiveRestore.Listener listener,
+            Consumer<Damage> damages) {
+        this.reader = reader;
+        this.selection = selection;
+        this.scope = scope;
+        this.listener = listener;
+        this.damages = damages;
+    }
+
+    /// Sends all selected batches and waits for the acknowledgements.
+    ///
+    /// @param restored the batches that are not sent again; takes those that the endpoint has taken completely
+    /// @throws IOException the endpoint or the bucket failed; call this again to resume
+    public ArchiveRestore.Counts run(Resender endpoint, AnsweredBatches restored)
+            throws IOException, InterruptedException {
+        Resending resending = new Resending(endpoint, restored, listener);
+        try {
+            reader.visit(selection, (batch, isRepeat) -> isRepeat || restore(batch, resending), damages);
+            endpoint.awaitAnswers();
+        } catch (IOException e) {
+            throw endpoint.giveUpAfter(e);
+        }
+        return resending.counts();
+    }
+
+    /// @return false if this copy of the batch is damaged
+    private boolean restore(Found found, Resending resending) throws IOException, InterruptedException {
+        Pack.Entry entry = found.entry();
+        listener.passed(entry.batch());
+        if (!scope.takes(found.name().folder(), entry.tenant(), entry.signal(), entry.batch())
+                || resending.skipsAnswered(entry.batch())) {
+            return true;
+        }
+        try {
+            resending.send(entry.tenant(), entry.signal(), entry.batch(), found.bytes());
+            return true;
+        } catch (MalformedBatchException e) {
+            damages.accept(found.damage(e.getMessage() + "; not sent"));
+            resending.countDamaged();
+            return false;
+        }
+    }
+}
