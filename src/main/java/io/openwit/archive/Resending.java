@@ -26,6 +26,8 @@ public final class Resending {
     private long rows;
     private long bytes;
 
+    /// Begins to listen to the endpoint.
+    ///
     /// @param restored the batches that are not sent again; takes those that the endpoint has taken completely
     public Resending(Resender endpoint, AnsweredBatches restored, ArchiveRestore.Listener listener) {
         this.endpoint = endpoint;
@@ -63,6 +65,8 @@ public final class Resending {
         return isAnswered;
     }
 
+    /// Checks a batch, and sends it.
+    ///
     /// @param noted the notes and messages of the batch, from position to limit
     /// @throws MalformedBatchException the data differs from what was written; nothing was sent or counted
     public void send(TenantId tenant, Signal signal, Archived batch, ByteBuffer noted)

@@ -158,7 +158,8 @@ final class ArchiveComponent {
             return;
         }
         Shipper own = shipper.get();
-        StopWatch.Peer bucket = wiring.stopWatch().watch("archive.url", () -> !own.isShipped(), own::progress, () -> {});
+        StopWatch.Peer bucket =
+                wiring.stopWatch().watch("archive.url", () -> !own.isShipped(), own::progress, () -> {});
         // The first failure may be that of an attempt which began before the stop.
         long tooMany = own.failures() + 2;
         while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()

@@ -57,6 +57,8 @@ public final class BucketListing {
         this.damages = damages;
     }
 
+    /// Prints the lines of the selected batches.
+    ///
     /// @param verifies whether each batch is read, checked and opened; otherwise only the indexes are read
     /// @param progress takes the size of each batch
     public void print(BucketReader reader, ArchiveSelection selection, boolean verifies, LongConsumer progress)

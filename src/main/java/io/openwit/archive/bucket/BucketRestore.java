@@ -26,7 +26,7 @@ public final class BucketRestore {
 
     /// Says which of the selected batches belong to the endpoint.
     public interface Scope {
-        /// @param folder `URL/NODE`
+        /// Decides for a batch below the directory `URL/NODE`.
         boolean takes(ObjectUrl folder, TenantId tenant, Signal signal, Archived batch);
     }
 

@@ -116,6 +116,8 @@ public final class Shipper implements Stepper {
     /// @param nowNanos the clock of the WAL
     public record Followed(LongSupplier archivedBytes, LongSupplier nowNanos, BooleanSupplier isClockSuspect) {}
 
+    /// Reads the marks of earlier starts.
+    ///
     /// @param random names the series, so it must differ between starts
     public Shipper(
             ShipperConfig config,
@@ -196,12 +198,10 @@ public final class Shipper implements Stepper {
     @Override
     public boolean step() {
         boolean worked = ship();
-        for (Map.Entry<TenantId, BucketErasure> each : erasures.entrySet()) {
-            worked |= each.getValue().step();
-            if (each.getValue().waitsFor().isEmpty()) {
-                erasures.remove(each.getKey(), each.getValue());
-            }
+        for (BucketErasure erasure : erasures.values()) {
+            worked |= erasure.step();
         }
+        erasures.values().removeIf(erasure -> erasure.waitsFor().isEmpty());
         // A stop does not wait for deletions, and a bucket that is away is not asked twice.
         if (!isHurried && pauseNanos == 0) {
             worked |= retention.step();
@@ -359,8 +359,8 @@ public final class Shipper implements Stepper {
                 .filter(tail -> tail.bytesLeft() > 0)
                 .mapToLong(tail -> Math.max(0, now - tail.oldestNanos()))
                 .max().orElse(0));
-        metrics.archiveUnshippedBytes.set(bytes);
-        metrics.archiveUnshippedSeconds.set(lag.toSeconds());
+        metrics.archiveUnshippedBytes.set((double) bytes);
+        metrics.archiveUnshippedSeconds.set((double) lag.toSeconds());
         if (lag.compareTo(LATE) > 0) {
             alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, LAG, config.folder() + " lacks " + bytes
                     + " bytes of the archive, the oldest for " + lag.toMinutes() + " minutes");
