@@ -161,6 +161,8 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             case LETTERS, LETTER, REDRIVE, SET_ASIDE -> letters(entry, request, response, callback);
             case KAFKA -> kafka(request, response, callback);
             case SCHEMAS -> schemas(request, response, callback);
+            case LAKE_IMPORT -> orderImport(request, response, callback);
+            case LAKE_IMPORT_STATE -> console(entry, request, response, callback);
             case ARCHIVE -> archive(request, response, callback);
             case CLUSTER, DRAIN, UNDRAIN -> cluster(entry, request, response, callback);
             case ERASE_PLAN, ERASE, ERASE_HOLD, ERASE_STATE -> erase(entry, request, response, callback);
@@ -171,6 +173,18 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         Optional<Viewer> viewer = viewer(request, response, callback);
         if (viewer.isPresent()) {
             ConsolePaths.serve(api.console().apply(path), viewer.get(), request, body(request), response, callback);
+        }
+    }
+
+    private void orderImport(Request request, Response response, Callback callback) throws IOException {
+        Optional<Viewer> viewer = viewer(request, response, callback);
+        if (viewer.isPresent()) {
+            Optional<ConsolePage> audited = api.console().apply(AdminPath.LAKE_IMPORT).map(page -> question -> {
+                Map<String, @Nullable Object> fields = page.answer(question);
+                telemetry.audit().importOrdered(addressOf(request));
+                return fields;
+            });
+            ConsolePaths.serve(audited, viewer.get(), request, body(request), response, callback);
         }
     }
 

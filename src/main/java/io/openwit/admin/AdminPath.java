@@ -195,6 +195,20 @@ public enum AdminPath {
             Callers.OPERATOR,
             "As for `/api/cluster/drain`.",
             "As for `/api/cluster/drain`."),
+    LAKE_IMPORT(
+            "POST", "/api/lake/import",
+            "Begins to move the Parquet files of this storage node into the lake, unless an import runs.",
+            Callers.OPERATOR,
+            "",
+            "As for `/api/lake/import/state`."),
+    LAKE_IMPORT_STATE(
+            "GET", "/api/lake/import/state",
+            "How far the last import since the start of this node has come.",
+            Callers.OPERATOR,
+            "",
+            "200 with `running`, `finished`, the `files`, `bytes` and `rows` that were moved, `files_left`,"
+                    + " `bytes_left`, the last `failure`, the files that were `refused`, and the alarm about `damaged`"
+                    + " ones. 403 for a tenant's token. 404 on a node without a lake."),
     ERASE_PLAN(
             "GET", "/api/erase/plan",
             "What an erasure of a tenant would delete on this node.",

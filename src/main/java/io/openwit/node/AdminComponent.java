@@ -49,6 +49,8 @@ final class AdminComponent {
 
     void show(StorageComponent own) {
         storage = Optional.of(own);
+        show(AdminPath.LAKE_IMPORT, _ -> own.importPages().order());
+        show(AdminPath.LAKE_IMPORT_STATE, _ -> own.importPages().state());
     }
 
     void show(IngestComponent ingest) {

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.admin.api.ImportPages;
 import io.openwit.admin.api.SqlAnswers;
 import io.openwit.cluster.OtherStorage;
 import io.openwit.config.ConfigKeys;
@@ -140,6 +141,10 @@ final class StorageComponent {
                 LOG.severe("rows are stored, but queries fail, and each of them tries again: " + e.getMessage());
             }
         });
+    }
+
+    ImportPages importPages() {
+        return new ImportPages(storage.lakeImport(), wiring.telemetry());
     }
 
     /// The connection of this process's own handoff to the storage.

@@ -1,8 +1,8 @@
 package io.openwit.parquet;
 
 import io.openwit.columnar.bytes.LittleEndian;
-import io.openwit.columnar.read.SealedColumns;
 import io.openwit.model.Signal;
+import java.io.IOException;
 import java.time.LocalDate;
 
 /// Computes the two columns that only the lake has. It reuses its memory. Not thread-safe.
@@ -12,15 +12,21 @@ final class AddedLeaves {
     private final LeafValues own = new LeafValues();
     private final LeafValues instead = new LeafValues();
 
+    /// Reads a column of the local layout.
+    interface Times {
+
+        void read(Leaf leaf, LeafValues into) throws IOException;
+    }
+
     /// The time of each row in microseconds, or null if it has none.
-    void eventTimes(Signal signal, SealedLeaves leaves, SealedColumns rows, int first, int count, LeafValues into) {
+    void eventTimes(Signal signal, Times times, int count, LeafValues into) throws IOException {
         RowTime columns = RowTime.of(signal);
         Leaf ownLeaf = ParquetSchema.of(signal).leaf(columns.own());
         Leaf insteadLeaf = ParquetSchema.of(signal).leaf(columns.instead());
-        leaves.read(rows, ownLeaf, first, count, own);
+        times.read(ownLeaf, own);
         boolean isComplete = own.count == count;
         if (!isComplete) {
-            leaves.read(rows, insteadLeaf, first, count, instead);
+            times.read(insteadLeaf, instead);
         }
         begin(count, Long.BYTES, into);
         int nextOwn = 0;

@@ -14,7 +14,7 @@ import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.RowGroup;
 
-/// Reads the column chunks of files that OpenWit's own writer has made. It knows only the encodings of that writer.
+/// Reads the column chunks of files that OpenWit has made. It knows only the encodings of its releases.
 ///
 /// It trusts no size, count or id in the file. It reuses its memory for the next chunk. Not thread-safe.
 final class ChunkReader {
@@ -89,7 +89,8 @@ final class ChunkReader {
 
     private void readDictionary(PageHeader header, Leaf leaf, LeafValues into) throws IOException {
         if (!header.isSetDictionary_page_header()
-                || header.getDictionary_page_header().getEncoding() != Encoding.PLAIN) {
+                || header.getDictionary_page_header().getEncoding() != Encoding.PLAIN
+                        && header.getDictionary_page_header().getEncoding() != Encoding.PLAIN_DICTIONARY) {
             throw new IOException("the encoding of the dictionary is not supported");
         }
         int count = header.getDictionary_page_header().getNum_values();
@@ -136,7 +137,7 @@ final class ChunkReader {
         }
         switch (header.getEncoding()) {
             case PLAIN -> readPlain(at, count, leaf, into);
-            case RLE_DICTIONARY -> readIds(at, count, leaf, into);
+            case RLE_DICTIONARY, PLAIN_DICTIONARY -> readIds(at, count, leaf, into);
             default -> throw new IOException("the encoding " + header.getEncoding() + " is not supported");
         }
         into.count += count;

@@ -133,8 +133,7 @@ public final class ParquetWriter implements Closeable {
                             case SEALED -> memory.leaves.read(batch.columns, leaf, first, count, values);
                             case BATCH_ID ->
                                 memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
-                            case EVENT_TIME -> memory.added.eventTimes(
-                                    schema.signal(), memory.leaves, batch.columns, first, count, values);
+                            case EVENT_TIME -> readEventTimes(batch, first, count);
                             case BATCH_DAY -> AddedLeaves.repeat(batch.day, count, values);
                         }
                         sink.take(values);
@@ -142,6 +141,12 @@ public final class ParquetWriter implements Closeable {
                 }
             }
         });
+    }
+
+    private void readEventTimes(Batch batch, int first, int count) throws IOException {
+        memory.added.eventTimes(
+                schema.signal(), (time, into) -> memory.leaves.read(batch.columns, time, first, count, into), count,
+                memory.values);
     }
 
     void writeGroup(RowSource source) throws IOException {

@@ -15,6 +15,8 @@ import io.openwit.storage.files.Store;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.lake.LakeConversion;
 import io.openwit.storage.lake.LakeWatch;
+import io.openwit.storage.lake.move.ImportLimits;
+import io.openwit.storage.lake.move.LakeImport;
 import io.openwit.storage.maintenance.Conversion;
 import io.openwit.storage.maintenance.Converter;
 import io.openwit.storage.maintenance.LocalConversion;
@@ -55,6 +57,7 @@ public final class StorageNode implements AutoCloseable {
     private final Converter converter;
     private final Errands landerErrands;
     private final Errands keeper;
+    private final Optional<LakeImport> lakeImport;
     private final Scrub scrub;
     private final Store store;
     private final Optional<LakeWatch> watch;
@@ -118,8 +121,14 @@ public final class StorageNode implements AutoCloseable {
             SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
             FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
             watch.ifPresent(its -> its.afterEachReport(lander::checkSettledInLake));
+            Stepper keeper = new ParquetKeeper(store);
+            if (conversion instanceof LakeConversion publisher) {
+                ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
+                keeper = new LakeImport(store, lake.orElseThrow(), publisher, limits, random, keeper);
+            }
             return new StorageNode(
-                    opened, store, conversion, watch, peers, announcer, copies, lander, sql, shared, servers, executor);
+                    opened, store, conversion, watch, peers, announcer, keeper, copies, lander, sql, shared, servers,
+                    executor);
         } catch (IOException | RuntimeException e) {
             closeAll(opened, e);
             throw e;
@@ -144,6 +153,7 @@ public final class StorageNode implements AutoCloseable {
             Optional<LakeWatch> watch,
             Optional<Peers> peers,
             Optional<Announcer> announcer,
+            Stepper keeping,
             LandedCopies copies,
             Lander lander,
             SqlStore sql,
@@ -162,7 +172,8 @@ public final class StorageNode implements AutoCloseable {
             lander.roomMade();
         });
         landerErrands = new Errands("the lander of storage", lander);
-        keeper = new Errands("the merge of Parquet files", new ParquetKeeper(store));
+        keeper = new Errands("the merge of Parquet files", keeping);
+        lakeImport = keeping instanceof LakeImport found ? Optional.of(found) : Optional.empty();
         scrub = new Scrub(store);
         this.shared = shared;
         this.servers = servers;
@@ -221,6 +232,11 @@ public final class StorageNode implements AutoCloseable {
         return keeper;
     }
 
+    /// Empty without a lake. Its steps are part of those of the [#keeper].
+    public Optional<LakeImport> lakeImport() {
+        return lakeImport;
+    }
+
     /// Checks the files that no query reads. Runs on the thread `storage-scrub`.
     public Stepper scrub() {
         return scrub;
@@ -258,6 +274,7 @@ public final class StorageNode implements AutoCloseable {
     /// Call this before the steppers and the Flight servers start.
     public void obey(Erased erased) {
         lander.obey(erased);
+        lakeImport.ifPresent(importer -> importer.obey(erased));
     }
 
     public StoredTenant.Size sizeOf(TenantId tenant) throws IOException {

@@ -236,6 +236,11 @@ public enum Alarm {
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
                     + " lost, but queries get slower and the bucket grows.",
             "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
+    LAKE_IMPORT_NEEDED(
+            "lake-import-needed",
+            "This node stores new rows in the lake, but its disk still has Parquet files. Queries do not see their"
+                    + " rows.",
+            "Run `./openwit lake import` against this node."),
     LAKE_PUBLISH_FAILED(
             "lake-publish-failed",
             "Storage cannot move landed rows to the lake, and tries again. It accepts nothing more once a million rows"

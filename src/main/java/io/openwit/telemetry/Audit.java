@@ -33,11 +33,12 @@ public final class Audit {
     private static final String FILE_REFUSED = "file_refused";
     private static final String DRAIN_ORDERED = "drain_ordered";
     private static final String UNDRAIN_ORDERED = "undrain_ordered";
+    private static final String IMPORT_ORDERED = "lake_import_ordered";
     private static final String ERASURE_ORDERED = "erasure_ordered";
     private static final String ERASURE_FINISHED = "erasure_finished";
     private static final List<String> EVENTS = List.of(
             ACCESS_REFUSED, HANDSHAKE_REFUSED, QUOTA_REACHED, FILE_RELOADED, FILE_REFUSED, DRAIN_ORDERED,
-            UNDRAIN_ORDERED, ERASURE_ORDERED, ERASURE_FINISHED);
+            UNDRAIN_ORDERED, IMPORT_ORDERED, ERASURE_ORDERED, ERASURE_FINISHED);
 
     private static final String BEFORE_EVENT = ",\"event\":\"";
 
@@ -97,6 +98,11 @@ public final class Audit {
     /// @param client address of the operator
     public void drainOrdered(String node, boolean drains, String client) {
         add(MAX_WAITING, drains ? DRAIN_ORDERED : UNDRAIN_ORDERED, "node", node, "client", address(client));
+    }
+
+    /// An operator has ordered this node to move its Parquet files into the lake.
+    public void importOrdered(String client) {
+        add(MAX_WAITING, IMPORT_ORDERED, "client", address(client));
     }
 
     /// An operator has ordered the erasure of a tenant, or this node has finished it.

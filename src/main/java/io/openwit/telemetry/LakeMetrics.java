@@ -13,6 +13,7 @@ public final class LakeMetrics {
 
     public final Counter batches;
     public final Counter filesPublished;
+    public final Counter filesImported;
     public final Counter conflicts;
     public final Gauge cacheBytes;
     public final Counter cacheReads;
@@ -50,6 +51,8 @@ public final class LakeMetrics {
                 new Label("result", "`published`, or `claimed` if the lake had the batch already"));
         filesPublished = all.counter(
                 "openwit_lake_published_files_total", "files", "Parquet files that this node has published");
+        filesImported = all.counter(
+                "openwit_lake_imported_files_total", "files", "Local Parquet files that `lake import` has moved");
         conflicts = all.counter(
                 "openwit_lake_conflicts_total", "attempts",
                 "Publishes that began again, because another node had claimed one of their batches");

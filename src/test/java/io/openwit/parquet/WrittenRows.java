@@ -102,13 +102,17 @@ public final class WrittenRows {
     ///
     /// @return for each column one line for each slot, in all row groups: its levels and its value
     static List<List<String>> read(Path file, Signal signal) throws IOException {
+        return read(file, ParquetSchema.of(signal));
+    }
+
+    static List<List<String>> read(Path file, ParquetSchema schema) throws IOException {
         List<List<String>> columns = new ArrayList<>();
         LeafValues values = new LeafValues();
         try (DiskFile in = new FileDisk().openForReading(file);
                 ChunkPages pages = new ChunkPages()) {
             ParquetFooter footer = ParquetFooter.read(in, file);
             ChunkReader reader = new ChunkReader(pages);
-            for (Leaf leaf : ParquetSchema.of(signal).leaves()) {
+            for (Leaf leaf : schema.leaves()) {
                 List<String> column = new ArrayList<>();
                 for (RowGroup group : footer.content().getRow_groups()) {
                     reader.read(in, file, group, leaf, values);

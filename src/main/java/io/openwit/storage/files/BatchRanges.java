@@ -3,15 +3,19 @@ package io.openwit.storage.files;
 import io.openwit.model.BatchId;
 import io.openwit.model.NodeId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Map.Entry;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /// A set of batch ids, stored as ranges of consecutive sequence numbers. Each Parquet file lists its batches in this
 /// form. Not thread-safe.
@@ -117,10 +121,32 @@ public final class BatchRanges {
         return all;
     }
 
-    /// Each id of the set.
+    /// Each id of the set. Unlike that of a `flatMap`, its iterator does not collect a range, which can have millions.
     public Stream<BatchId> ids() {
-        return ranges().stream().flatMap(range -> LongStream.rangeClosed(range.first, range.last).mapToObj(
-                sequence -> new BatchId(range.run.node(), range.run.incarnation(), range.run.epoch(), sequence)));
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED), false);
+    }
+
+    private Iterator<BatchId> iterator() {
+        return new Iterator<>() {
+            private final Iterator<Range> ranges = ranges().iterator();
+            private Iterator<BatchId> ids = Collections.emptyIterator();
+
+            @Override
+            public boolean hasNext() {
+                return ids.hasNext() || ranges.hasNext();
+            }
+
+            @Override
+            public BatchId next() {
+                if (!ids.hasNext()) {
+                    Range range = ranges.next();
+                    ids = LongStream.rangeClosed(range.first, range.last)
+                            .mapToObj(at -> new BatchId(range.run.node, range.run.incarnation, range.run.epoch, at))
+                            .iterator();
+                }
+                return ids.next();
+            }
+        };
     }
 
     /// For each run, one range from its first to its last batch.

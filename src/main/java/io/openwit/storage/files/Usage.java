@@ -84,6 +84,11 @@ public final class Usage {
         add(tenant, new Held(found.files - beforeCount.files, found.bytes - beforeCount.bytes, found.oldest));
     }
 
+    /// The number of files of all tenants.
+    public synchronized long files() {
+        return files;
+    }
+
     public synchronized Map<TenantId, Held> ofTenants() {
         return Map.copyOf(held);
     }

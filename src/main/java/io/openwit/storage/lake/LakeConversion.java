@@ -122,20 +122,33 @@ public final class LakeConversion implements Conversion {
         List<LandedBatch> written = new ArrayList<>();
         List<LakeFile> files = upload(landing, fresh, parts, written);
         written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
-        if (store.clocks.wallNanos() - began > MAX_ATTEMPT.toNanos()) {
+        Set<BatchId> unclaimed = written.stream().flatMap(LakeConversion::rivalsOf).collect(Collectors.toSet());
+        // Even without claims, so that the node has a publish that is as new as those on which it relies.
+        if (!publish(began, unclaimed, claims, files)) {
+            return false;
+        }
+        metrics.batches.labelValues("published").inc(written.size());
+        metrics.batches.labelValues("claimed").inc(landing.batches().size() - fresh.size());
+        return true;
+    }
+
+    /// Publishes uploaded files as this node's next publish. May be called by any thread.
+    ///
+    /// @param beganWallNanos a time before the first upload
+    /// @return false if one of the unclaimed names has a claim; the files are deleted then
+    public synchronized boolean publish(
+            long beganWallNanos, Set<BatchId> unclaimed, Map<BatchId, LocalDate> claims, List<LakeFile> files)
+            throws IOException {
+        if (store.clocks.wallNanos() - beganWallNanos > MAX_ATTEMPT.toNanos()) {
             throw new IOException("the uploads have taken more than " + MAX_ATTEMPT.toMinutes() + " minutes");
         }
-        // Even without claims, so that the node has a publish that is as new as those on which it relies.
-        OptionalLong number = lake.ledger().publish(new Publication(
-                lake.node(), last.number(),
-                written.stream().flatMap(LakeConversion::rivalsOf).collect(Collectors.toSet()), claims, files));
+        OptionalLong number =
+                lake.ledger().publish(new Publication(lake.node(), last.number(), unclaimed, claims, files));
         if (number.isEmpty()) {
             discard(files);
             return false;
         }
         last.save(number.getAsLong());
-        metrics.batches.labelValues("published").inc(written.size());
-        metrics.batches.labelValues("claimed").inc(landing.batches().size() - fresh.size());
         metrics.filesPublished.inc(files.size());
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet")
                 .inc(files.stream().mapToLong(LakeFile::bytes).sum());
@@ -152,7 +165,7 @@ public final class LakeConversion implements Conversion {
             LandedFile landing, List<LandedBatch> batches, LandedParts parts, List<LandedBatch> written)
             throws IOException {
         List<LakeFile> files = new ArrayList<>();
-        try (Uploads uploads = new Uploads(store.layout.disk(), lake.objects(), uploaders)) {
+        try (Uploads uploads = uploads()) {
             for (Map.Entry<LakePartition, List<LandedBatch>> group : byPartition(batches).entrySet()) {
                 LakePartition partition = group.getKey();
                 LakeTable table = lake.tables().recent(partition.signal());
@@ -172,8 +185,12 @@ public final class LakeConversion implements Conversion {
         return files;
     }
 
+    public Uploads uploads() {
+        return new Uploads(store.layout.disk(), lake.objects(), uploaders);
+    }
+
     /// Only for files that are certainly not published.
-    private void discard(List<LakeFile> files) {
+    public void discard(List<LakeFile> files) {
         try {
             for (LakeFile file : files) {
                 lake.objects().delete(file.url());

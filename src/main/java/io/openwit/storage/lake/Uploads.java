@@ -15,7 +15,7 @@ import java.util.concurrent.FutureTask;
 
 /// Moves local files to the object store, several at a time, because each request takes tens of milliseconds there.
 /// Used by one thread.
-final class Uploads implements Closeable {
+public final class Uploads implements Closeable {
     /// A further upload waits for the oldest one.
     private static final int MAX_IN_FLIGHT = 8;
 
@@ -33,7 +33,7 @@ final class Uploads implements Closeable {
     /// Begins an upload. The file is deleted afterwards, also if it fails.
     ///
     /// @throws IOException an earlier upload has failed
-    void move(Path file, ObjectUrl url) throws IOException {
+    public void move(Path file, ObjectUrl url) throws IOException {
         inFlight.add(new FutureTask<>(() -> {
             try (Closeable _ = () -> disk.delete(file)) {
                 objects.put(url, ObjectContent.of(disk, file));
