@@ -6,6 +6,7 @@ import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.demo.Demo;
+import io.openwit.demo.DemoLake;
 import io.openwit.demo.ShopTraffic;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
@@ -60,6 +61,11 @@ final class DemoCommand implements Callable<Integer> {
             description = "Also start a Kafka broker, and send a third of the load through it. Takes some seconds"
                     + " more.")
     private boolean kafka;
+
+    @Option(names = "--lake",
+            description = "Store the rows in Iceberg tables, in a temporary directory that stays, and print the lines"
+                    + " that read them with PyIceberg and DuckDB.")
+    private boolean lake;
 
     @Option(names = "--keep", description = "Keep the directory of the node, and print its path.")
     private boolean keep;
@@ -117,6 +123,9 @@ final class DemoCommand implements Callable<Integer> {
                 "storage_node.flight.bind_addr=127.0.0.1:0",
                 "admin.port=" + adminPort(),
                 "processing.wal.segment_bytes=32MiB"));
+        Optional<DemoLake> tables =
+                lake ? Optional.of(new DemoLake(Files.createTempDirectory("openwit-lake-"))) : Optional.empty();
+        tables.map(DemoLake::settings).ifPresent(settings::addAll);
         if (serve) {
             settings.addAll(ShopTraffic.settings(directory));
         }
@@ -130,7 +139,7 @@ final class DemoCommand implements Callable<Integer> {
         Config config = ConfigRules.read(Optional.empty(), settings, Optional.empty(), System::getenv);
         NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
         try {
-            Demo demo = new Demo(node, broker, spec.commandLine().getOut(), Duration.ofSeconds(seconds));
+            Demo demo = new Demo(node, broker, tables, spec.commandLine().getOut(), Duration.ofSeconds(seconds));
             if (!demo.run()) {
                 return ExitCode.FAILED;
             }

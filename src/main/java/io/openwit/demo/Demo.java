@@ -70,6 +70,7 @@ public final class Demo {
 
     private final NodeRuntime node;
     private final @Nullable BrokerProcess broker;
+    private final Optional<DemoLake> lake;
     private final PrintWriter out;
     private final Duration traffic;
     private final SystemClocks clocks = new SystemClocks();
@@ -107,7 +108,11 @@ public final class Demo {
 
     /// @param node not started yet; the caller stops it
     /// @param broker the node reads from it; null to send nothing through Kafka
-    public Demo(NodeRuntime node, @Nullable BrokerProcess broker, PrintWriter out, Duration traffic) {
+    /// @param lake the node stores its rows there
+    public Demo(
+            NodeRuntime node, @Nullable BrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
+            Duration traffic) {
+        this.lake = lake;
         this.node = node;
         this.broker = broker;
         this.out = out;
@@ -152,7 +157,8 @@ public final class Demo {
                 say("\n" + query.replace("\n", "\n  ") + ";");
                 admin.query(query, "table", System.out);
             }
-            return verdict(books, complete);
+            Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
+            return verdict(books, complete) && (lake.isEmpty() || lake.get().show(stored, out));
         }
     }
 

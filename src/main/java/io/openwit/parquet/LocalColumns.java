@@ -79,7 +79,7 @@ final class LocalColumns {
         int definition = definitions.get(leaf.number());
         boolean isRequired = leaf.maxDefinition() == 0;
         if (column(group, leaf).getType() != typeInFirstRelease(leaf)
-                || definition != (isRequired ? 1 : leaf.maxDefinition())) {
+                || definition != leaf.maxDefinition() && !(isRequired && definition == 1)) {
             throw new IOException(file + ": column " + leaf + " has a type that no release has written");
         }
         reader.read(in, file, group, asInFirstRelease(leaf, definition), into);

@@ -19,7 +19,7 @@ public final class JsonObject {
     private JsonObject() {}
 
     /// @throws IOException the input is not a JSON object
-    static Map<String, @Nullable Object> read(InputStream in) throws IOException {
+    public static Map<String, @Nullable Object> read(InputStream in) throws IOException {
         try (JsonParser parser = JSON.createParser(in)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new JsonParseException(parser, "not a JSON object");

@@ -50,7 +50,7 @@ class LakeImportTest {
     @TempDir
     Path dir;
 
-    private final TestClocks clocks = new TestClocks();
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
     private final List<String> stored = new ArrayList<>();
     private TestLake lake;
     private SteppedStore node;
@@ -179,7 +179,7 @@ class LakeImportTest {
         storeLocally(new Rows(1, "acme", SealedLogs.MIDNIGHT, 3));
         restore(1);
         assertThat(publisher.publish(clocks.wallNanos(), Set.of(), Map.of(), List.of())).isTrue();
-        lake.database.change(
+        lake.database.changeAndAsk(
                 connection -> connection.createStatement().execute("delete from openwit_lake_publishers"));
 
         runImport();
