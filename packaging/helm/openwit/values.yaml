@@ -31,6 +31,15 @@ tls:
   # The key of that Secret with the CA, or "" if a public CA has signed the certificate.
   caKey: ca.crt
 
+# Iceberg tables in place of Parquet files on the volume. With them, a cluster may have several storage pods.
+lake:
+  # Such as s3://telemetry/lake. The region and the endpoint of the bucket go below config.object_store.
+  warehouse: ""
+
+objectStore:
+  # A Secret whose key `credentials` has the profile [default] in AWS's format, for the lake and for archive.url.
+  secretName: ""
+
 # Keys of OpenWit for all pods, nested as in its configuration file. They replace those that the chart sets.
 config: {}
 

@@ -6,6 +6,13 @@
 {{- mergeOverwrite $keys $ofAll $ofRole | toYaml -}}
 {{- end }}
 
+{{/* Not empty if the role gets the keys of the bucket. An ingest node needs them only for archive.url. */}}
+{{- define "openwit.hasBucketKeys" -}}
+{{- $archives := or ((.Values.config).archive).url ((.Values.roles.ingest.config).archive).url -}}
+{{- $needs := or (eq .role "standalone" "storage") (and (eq .role "ingest") $archives) -}}
+{{- if and (.Values.objectStore).secretName $needs }}true{{ end -}}
+{{- end }}
+
 {{/* The keys that the chart sets. Those that differ between pods, and the secret one of Postgres, are variables. */}}
 {{- define "openwit.keys" -}}
 deployment: {role: {{ .role }}}
@@ -27,6 +34,13 @@ tls:
   {{- if .Values.tls.caKey }}
   ca_path: /etc/openwit/ca.pem
   {{- end }}
+{{- end }}
+
+{{- if and (.Values.lake).warehouse (eq .role "standalone" "storage") }}
+lake: {warehouse: {{ quote .Values.lake.warehouse }}}
+{{- end }}
+{{- if include "openwit.hasBucketKeys" . }}
+object_store: {credentials_file: /etc/openwit/object-store.credentials}
 {{- end }}
 
 {{- if eq .role "standalone" "gateway" }}
@@ -53,7 +67,16 @@ ingest_node: {bind: 0.0.0.0, tokens_file: /etc/openwit/nodes.yaml}
 {{- if .Values.roles.storage.replicas }}
 handoff:
   flight:
+    {{- if (.Values.lake).warehouse }}
+    # `handoff` is the name of a single endpoint, so the first pod stays the same endpoint when the lake is turned on.
+    endpoints:
+      {{- range until (int .Values.roles.storage.replicas) }}
+      {{- $host := printf "%s-storage-%d.%s" (include "openwit.name" $) . (include "openwit.nodes" $) }}
+      - {{ if . }}storage-{{ . }}{{ else }}handoff{{ end }}=grpc://{{ $host }}:9401
+      {{- end }}
+    {{- else }}
     endpoint: grpc://{{ include "openwit.name" . }}-storage-0.{{ include "openwit.nodes" . }}:9401
+    {{- end }}
     token_file: /etc/openwit/node.token
 {{- end }}
 

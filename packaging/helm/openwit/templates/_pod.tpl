@@ -15,7 +15,7 @@ env:
   - name: OPENWIT_NETWORKING__ADVERTISE_ADDRESS
     value: $(OPENWIT_NODE__ID).{{ include "openwit.nodes" . }}
   {{- end }}
-  {{- if eq .role "standalone" "ingest" "control" }}
+  {{- if or (eq .role "standalone" "ingest" "control") (and (eq .role "storage") (.Values.lake).warehouse) }}
   - name: OPENWIT_METASTORE__POSTGRES__CONNECTION_STRING
     valueFrom:
       secretKeyRef:
@@ -95,6 +95,12 @@ sources:
         {{- with .Values.tls.caKey }}
         - {key: {{ quote . }}, path: ca.pem}
         {{- end }}
+  {{- end }}
+  {{- if include "openwit.hasBucketKeys" . }}
+  - secret:
+      name: {{ quote .Values.objectStore.secretName }}
+      items:
+        - {key: credentials, path: object-store.credentials}
   {{- end }}
   {{- with .Values.extraFiles }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}

@@ -31,6 +31,10 @@
 {{- $missing = append $missing "roles.ingest.config.handoff: without a storage pod, the rows need another endpoint" }}
 {{- end }}
 
+{{- if and $isCluster (gt (int .Values.roles.storage.replicas) 1) (not (.Values.lake).warehouse) }}
+{{- $missing = append $missing "lake.warehouse: several storage pods need a lake" }}
+{{- end }}
+
 {{- if $missing }}
 {{- fail (print "set these values (see docs/kubernetes.md):\n- " (join "\n- " $missing)) }}
 {{- end }}

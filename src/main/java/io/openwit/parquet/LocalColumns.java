@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FieldRepetitionType;
@@ -16,17 +17,21 @@ import org.apache.parquet.format.Type;
 
 /// Reads the columns of a file in the local layout, of any release. Not thread-safe.
 ///
-/// The first release wrote through DuckDB. Its files have the same columns in the same order, but every column may be
-/// null, ids have their length before them, and numbers may be in a dictionary.
+/// The first release wrote through DuckDB. Its files have the same columns in the same order, but DuckDB chose which
+/// may be null, ids have their length before them, and numbers may be in a dictionary.
 final class LocalColumns {
+
+    private static final int NO_LEVEL = -1;
 
     private final DiskFile in;
     private final Path file;
     private final ChunkReader reader;
     private final ParquetFooter footer;
     private final boolean isOfOwnWriter;
-    /// The highest definition level of each of the file's columns.
-    private final List<Integer> definitions = new ArrayList<>();
+    /// For each column of the file, whether each step of its path has a definition level.
+    private final List<List<Boolean>> stepsInFile;
+    /// The same for the local layout.
+    private final List<List<Boolean>> steps;
 
     /// @throws IOException the file cannot be read, or has other columns than the signal
     LocalColumns(DiskFile in, Path file, Signal signal, ChunkReader reader) throws IOException {
@@ -36,10 +41,10 @@ final class LocalColumns {
         footer = ParquetFooter.read(in, file);
         ParquetSchema schema = ParquetSchema.of(signal);
         isOfOwnWriter = footer.isMergeable(schema);
-        Iterator<SchemaElement> elements = footer.content().getSchema().iterator();
-        addMembers(elements.next(), elements, 0);
-        if (definitions.size() != schema.leaves().size()
-                || groups().stream().anyMatch(group -> group.getColumnsSize() != definitions.size()
+        stepsInFile = stepsOf(footer.content().getSchema());
+        steps = stepsOf(schema.elements());
+        if (!stepsInFile.stream().map(List::size).toList().equals(steps.stream().map(List::size).toList())
+                || groups().stream().anyMatch(group -> group.getColumnsSize() != steps.size()
                         || !group.getColumns().stream().allMatch(ColumnChunk::isSetMeta_data))) {
             throw new IOException(file + " does not have the columns of " + signal.label());
         }
@@ -48,14 +53,25 @@ final class LocalColumns {
         }
     }
 
-    private void addMembers(SchemaElement group, Iterator<SchemaElement> elements, int definition) {
+    private static List<List<Boolean>> stepsOf(List<SchemaElement> schema) {
+        List<List<Boolean>> columns = new ArrayList<>();
+        Iterator<SchemaElement> elements = schema.iterator();
+        if (elements.hasNext()) {
+            addMembers(elements.next(), elements, List.of(), columns);
+        }
+        return columns;
+    }
+
+    private static void addMembers(
+            SchemaElement group, Iterator<SchemaElement> elements, List<Boolean> around, List<List<Boolean>> columns) {
         for (int i = 0; i < group.getNum_children() && elements.hasNext(); i++) {
             SchemaElement member = elements.next();
-            int level = definition + (member.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
+            List<Boolean> path = new ArrayList<>(around);
+            path.add(member.getRepetition_type() != FieldRepetitionType.REQUIRED);
             if (member.getNum_children() > 0) {
-                addMembers(member, elements, level);
+                addMembers(member, elements, path, columns);
             } else {
-                definitions.add(level);
+                columns.add(path);
             }
         }
     }
@@ -76,16 +92,35 @@ final class LocalColumns {
             reader.read(in, file, group, leaf, into);
             return;
         }
-        int definition = definitions.get(leaf.number());
-        boolean isRequired = leaf.maxDefinition() == 0;
-        if (column(group, leaf).getType() != typeInFirstRelease(leaf)
-                || definition != leaf.maxDefinition() && !(isRequired && definition == 1)) {
+        if (column(group, leaf).getType() != typeInFirstRelease(leaf)) {
             throw new IOException(file + ": column " + leaf + " has a type that no release has written");
         }
-        reader.read(in, file, group, asInFirstRelease(leaf, definition), into);
-        if (isRequired && into.count != into.rows) {
-            throw new IOException(file + ": column " + leaf + " has nulls");
+        int[] levels = localLevels(leaf);
+        int highest = levels.length - 1;
+        reader.read(in, file, group, asInFirstRelease(leaf, highest), into);
+        for (int slot = 0; slot < into.slots; slot++) {
+            int level = levels[highest == 0 ? 0 : into.definitions[slot]];
+            if (level == NO_LEVEL) {
+                throw new IOException(file + ": column " + leaf + " has a null where no release has written one");
+            }
+            into.definitions[slot] = (byte) level;
         }
+    }
+
+    /// For each definition level of the file, the level that means the same in the local layout. A level below the
+    /// highest names the first step of the path that is null or empty.
+    private int[] localLevels(Leaf leaf) {
+        List<Boolean> inFile = stepsInFile.get(leaf.number());
+        List<Boolean> local = steps.get(leaf.number());
+        IntStream.Builder levels = IntStream.builder();
+        int level = 0;
+        for (int step = 0; step < local.size(); step++) {
+            if (inFile.get(step)) {
+                levels.add(local.get(step) ? level : NO_LEVEL);
+            }
+            level += local.get(step) ? 1 : 0;
+        }
+        return levels.add(level).build().toArray();
     }
 
     private static Type typeInFirstRelease(Leaf leaf) {

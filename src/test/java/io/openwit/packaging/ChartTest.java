@@ -21,6 +21,8 @@ class ChartTest {
     private static final String OWN_SECRET =
             "image.repository=openwit,mode=cluster,secrets.existing=ours,tls.enabled=false";
 
+    private static final String LAKE = "lake.warehouse=s3://telemetry/lake,objectStore.secretName=bucket,"
+            + "config.object_store.region=eu-west-1,roles.storage.replicas=2";
     private static final String OPTIONS = "image.pullSecrets[0].name=registry,storageClass=fast,nodeSelector.disk=ssd,"
             + "roles.ingest.tolerations[0].operator=Exists,podLabels.team=a,podAnnotations.owner=b,"
             + "extraFiles[0].secret.name=vendor,extraEnv[0].name=A,extraEnv[0].value=b,service.type=LoadBalancer,"
@@ -35,7 +37,7 @@ class ChartTest {
     @ParameterizedTest
     @ValueSource(strings = {Release.OLDEST_KUBERNETES, "1.37.0"})
     void allObjectsFitTheSchemasOfKubernetes(String version, @TempDir Path directory) throws Exception {
-        String objects = String.join("\n", Release.of(SINGLE).yaml(), Release.of(CLUSTER, OPTIONS).yaml());
+        String objects = String.join("\n", Release.of(SINGLE).yaml(), Release.of(CLUSTER, OPTIONS, LAKE).yaml());
         Path file = Files.writeString(directory.resolve("objects.yaml"), objects);
 
         String said = Command.of(Linters.kubernetesValidate(), "--strict", "-k", version, file.toString()).run();
@@ -53,7 +55,7 @@ class ChartTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             roles.standalone.replicas=2 | /roles/standalone/replicas
-            roles.storage.replicas=2    | /roles/storage/replicas
+            roles.storage.replicas=2    | several storage pods need a lake
             roles.storage.replicas=0    | the rows need another endpoint
             roles.ingest.replica=3      | additional properties
             roles.control=null          | missing property 'control'
@@ -121,6 +123,30 @@ class ChartTest {
         assertThat(release.configOf("ingest").at("/shutdown/delay_ms").asText()).isEqualTo("1");
         assertThat(release.configOf("ingest").at("/admin/probes/enabled").asText()).isEqualTo("false");
         assertThat(release.configOf("ingest").at("/admin/bind").asText()).isEqualTo("0.0.0.0");
+    }
+
+    @Test
+    void storagePodsOfALakeGetPostgresAndTheKeysOfTheBucketAndAllAreEndpoints() throws Exception {
+        Release release = Release.of(CLUSTER, LAKE);
+
+        assertThat(release.configOf("storage").at("/lake/warehouse").asText()).isEqualTo("s3://telemetry/lake");
+        assertThat(release.configOf("storage").at("/object_store/credentials_file").asText())
+                .isEqualTo("/etc/openwit/object-store.credentials");
+        assertThat(release.get("StatefulSet", "openwit-storage").toString()).contains("postgres.url");
+        assertThat(release.configOf("ingest").at("/handoff/flight/endpoints").valueStream().map(JsonNode::asText))
+                .containsExactly(
+                        "handoff=grpc://openwit-storage-0.openwit-nodes.telemetry.svc.cluster.local:9401",
+                        "storage-1=grpc://openwit-storage-1.openwit-nodes.telemetry.svc.cluster.local:9401");
+        assertThat(withKeysOfBucket(release)).containsExactly("openwit-storage");
+        assertThat(withKeysOfBucket(Release.of(CLUSTER, LAKE, "config.archive.url=s3://telemetry/archive")))
+                .containsExactlyInAnyOrder("openwit-ingest", "openwit-storage");
+    }
+
+    private static List<String> withKeysOfBucket(Release release) {
+        return release.all("StatefulSet").stream()
+                .filter(set -> set.findValuesAsText("path").contains("object-store.credentials"))
+                .map(Release::nameOf)
+                .toList();
     }
 
     @Test

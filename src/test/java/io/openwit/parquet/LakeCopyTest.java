@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import org.apache.parquet.format.FieldRepetitionType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,12 +44,14 @@ class LakeCopyTest {
         Path local = WrittenRows.write(
                 dir.resolve("local.parquet"), signal, batches.subList(0, 3), batches.subList(3, 4),
                 batches.subList(4, 5));
-        Path ofDuckDb = asInFirstRelease(local);
+        List<Path> ofDuckDb = asInFirstRelease(local);
 
         for (List<Integer> chosen : List.of(List.of(0, 1, 2, 3, 4), List.of(0, 2, 4), List.of(1))) {
             List<List<String>> expected = written(signal, batches, chosen);
             assertEqual(signal, copied(signal, local, chosen), expected);
-            assertEqual(signal, copied(signal, ofDuckDb, chosen), expected);
+            for (Path source : ofDuckDb) {
+                assertEqual(signal, withOneNan(signal, copied(signal, source, chosen)), withOneNan(signal, expected));
+            }
         }
     }
 
@@ -83,6 +86,25 @@ class LakeCopyTest {
         }
     }
 
+    /// DuckDB does not keep the bits of a NaN when it writes the source.
+    private static List<List<String>> withOneNan(Signal signal, List<List<String>> columns) {
+        return ofLake(signal).leaves().stream()
+                .map(leaf -> columns.get(leaf.number()).stream()
+                        .map(slot -> leaf.kind() == Leaf.Kind.DOUBLE && isNan(slot) ? slot.substring(0, 4) : slot)
+                        .toList())
+                .toList();
+    }
+
+    private static boolean isNan(String slot) {
+        if (slot.endsWith("null")) {
+            return false;
+        }
+        ByteBuffer bits = ByteBuffer.allocate(Double.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        Stream.of(slot.substring(slot.indexOf('[') + 1, slot.length() - 1).split(", ", -1))
+                .forEach(each -> bits.put(Byte.parseByte(each)));
+        return Double.isNaN(bits.getDouble(0));
+    }
+
     private static ParquetSchema ofLake(Signal signal) {
         return ParquetSchema.ofLake(signal, String::hashCode);
     }
@@ -110,8 +132,11 @@ class LakeCopyTest {
     }
 
     /// Writes the rows with the engine, the statement and the types of the first release.
-    private Path asInFirstRelease(Path local) throws Exception {
-        Path file = dir.resolve("first.parquet");
+    ///
+    /// @return a file in which all columns may be null, and one in which DuckDB knows that some are not
+    private List<Path> asInFirstRelease(Path local) throws Exception {
+        Path converted = dir.resolve("converted.parquet");
+        Path merged = dir.resolve("merged.parquet");
         try (Connection engine = DriverManager.getConnection("jdbc:duckdb:");
                 Statement statement = engine.createStatement()) {
             statement.execute("set TimeZone = 'UTC'");
@@ -122,9 +147,18 @@ class LakeCopyTest {
                     columns.add(name + "::" + column.getString(2).replace("TIMESTAMPTZ", "TIMESTAMP") + " as " + name);
                 }
             }
-            statement.execute("copy (select " + columns + " from read_parquet('" + local + "')) to '" + file
-                    + "' (format parquet, compression zstd)");
+            String copy = "copy (select " + columns + " from '" + local + "') to '%s' (format parquet, compression zstd)";
+            statement.execute(copy.formatted(merged));
+            statement.execute("set disabled_optimizers = 'statistics_propagation'");
+            statement.execute(copy.formatted(converted));
         }
-        return file;
+        assertThat(requiredColumns(converted)).isLessThan(requiredColumns(merged));
+        return List.of(converted, merged);
+    }
+
+    private static long requiredColumns(Path file) throws IOException {
+        return ParquetFooter.read(DISK, file).content().getSchema().stream()
+                .filter(element -> element.getRepetition_type() == FieldRepetitionType.REQUIRED)
+                .count();
     }
 }

@@ -49,6 +49,19 @@ class DemoTest {
         assertThat(out.contains("kafka: ")).isEqualTo(option.equals("--kafka"));
     }
 
+    @Test
+    @Tag("nightly")
+    void theLinesOfTheLakeReadItsTableAfterTheDemoHasEnded(@TempDir Path directory) throws Exception {
+        Process demo = launch(directory, "--seconds", "1", "--lake");
+        String out = new String(demo.getInputStream().readAllBytes(), UTF_8);
+        assertThat(demo.waitFor()).as(out + Files.readString(directory.resolve("demo.err"))).isZero();
+        String python = out.lines().filter(line -> line.contains("StaticTable")).collect(Collectors.joining("\n"));
+
+        String rows = Command.of(PYTHON, "-c", python).run().strip();
+
+        assertThat(out.replace(",", "")).containsPattern("logs +" + rows + " rows in").contains("iceberg_scan('/");
+    }
+
     @ParameterizedTest
     @MethodSource("ends")
     void itsBrokerEndsWithIt(boolean killed, @TempDir Path directory) throws Exception {

@@ -259,7 +259,8 @@ class LakeImportTest {
         publishes = 0;
         node = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("storage")), clocks, 1);
         Lake real = lake.lake;
-        Lake hooked = new Lake(new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.tables());
+        Lake hooked = new Lake(
+                new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.queries(), real.tables());
         publisher = new LakeConversion(node.store, hooked, new SecureRandom(), Runnable::run);
         importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.keeper);
     }

@@ -1,14 +1,9 @@
-package io.openwit.storage.lake.move;
+package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.model.Signal;
-import io.openwit.pipeline.Ended;
-import io.openwit.pipeline.NodeInJvm;
-import io.openwit.pipeline.ReleasedData;
-import io.openwit.pipeline.Shape;
-import io.openwit.pipeline.Sql;
 import io.openwit.storage.RunningStorage;
 import java.nio.file.Files;
 import java.nio.file.Path;
