@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.faults.Command;
 import io.openwit.guards.Effort;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -13,7 +14,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -57,7 +61,10 @@ class DemoTest {
         assertThat(demo.waitFor()).as(out + Files.readString(directory.resolve("demo.err"))).isZero();
         String python = out.lines().filter(line -> line.contains("StaticTable")).collect(Collectors.joining("\n"));
 
-        String rows = Command.of(PYTHON, "-c", python).run().strip();
+        String interpreter =
+                Installation.ofPython("pyiceberg", Path.of("src/test/clients/lake/pyiceberg.txt")).toString();
+
+        String rows = Command.of(interpreter, "-c", python).run().strip();
 
         assertThat(out.replace(",", "")).containsPattern("logs +" + rows + " rows in").contains("iceberg_scan('/");
     }
