@@ -152,6 +152,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             case CONSOLE_FILE -> ConsoleFiles.serve(entry.idIn(path), response, callback);
             case FLOW, FLOW_HISTORY, FLOW_NODES, TENANTS, TAIL, LETTER_GROUPS, LETTER_EXAMPLE, RULES, TRY_RULES ->
                 console(entry, request, response, callback);
+            case LAKE_REPAIR -> console(entry, request, response, callback);
             case METRICS -> metrics(request, response, callback);
             case LIVE -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
             case READY -> ready(request, response, callback);

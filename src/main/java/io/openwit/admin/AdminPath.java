@@ -169,6 +169,15 @@ public enum AdminPath {
             Callers.OWNER,
             "",
             "200 with the state and `partitions`. 404 if the node reads no topic."),
+    LAKE_REPAIR(
+            "POST", "/api/lake/repair",
+            "Repairs the lake after Postgres was restored, and answers when that is done.",
+            Callers.OPERATOR,
+            "",
+            "200 with `repaired`, `lost_files` and `restore_from`, which is null if no rows are lost; after a repair"
+                    + " also with `finding`, `registered`, `table_files` and `kept_files`. 403 for a tenant's token."
+                    + " 404 on a node without a lake. 503 if Postgres, the bucket or the catalog fails, or a repair"
+                    + " runs."),
     CLUSTER(
             "GET", "/api/cluster",
             "The members of the cluster, with their state, load and share of the rows.",

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "lake",
         description = "Works on the Iceberg tables of lake.warehouse.",
-        subcommands = {LakeCommand.Import.class})
+        subcommands = {LakeCommand.Import.class, LakeRepairCommand.class})
 final class LakeCommand extends CommandGroup {
 
     /// `lake import`.

@@ -1,7 +1,6 @@
 package io.openwit.lake;
 
 import io.openwit.lake.ledger.LakeSetBackException;
-import io.openwit.lake.ledger.Ledger.Backlog;
 import io.openwit.lake.ledger.Ledger.Entry;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
@@ -35,7 +34,7 @@ public final class Committer implements Stepper {
     private static final Logger LOG = Logger.getLogger(Committer.class.getName());
     private static final Duration RENEW_EVERY = Duration.ofSeconds(3);
 
-    /// A commit takes the files of this many publishes at most. A larger backlog takes several commits in a row.
+    /// A commit takes the files of about this many publishes at most. A larger backlog takes several commits in a row.
     private static final int MAX_PUBLISHES = 200;
 
     /// A query that has read an earlier snapshot finds the files above its mark for this long.
@@ -122,7 +121,9 @@ public final class Committer implements Stepper {
             return isBehind ? Duration.ZERO : lake.config().commitEvery();
         } catch (LakeSetBackException e) {
             alarms.raise(Alarm.LAKE_SET_BACK, signal.label(), String.valueOf(e.getMessage()));
-            stopAllNodes(e);
+            if (!e.isNoted()) {
+                stopAllNodes(e);
+            }
         } catch (IOException e) {
             alarms.raise(Alarm.LAKE_COMMIT_FAILED, signal.label(), "table " + signal.label() + ": " + e.getMessage());
         }
@@ -141,16 +142,12 @@ public final class Committer implements Stepper {
     ///
     /// @return whether more files may be waiting
     public boolean commit(Signal signal) throws IOException {
-        // In this order, each is at least as new as the one before, unless it was set back.
-        Optional<VersionHint> hint = VersionHint.read(lake.objects(), lake.config().directoryOf(signal));
-        LakeTable table = lake.tables().load(signal);
-        long mark = LakeTables.checked(table::mark);
-        Backlog backlog = lake.ledger().above(signal, mark, MAX_PUBLISHES);
-
-        checkNotSetBack(hint, table, backlog);
-        List<Entry> entries = backlog.entries();
+        TableState state = TableState.read(lake, signal, MAX_PUBLISHES);
+        LakeTable table = state.table();
+        long mark = state.mark();
+        List<Entry> entries = state.entries();
         metrics.uncommittedFiles.labelValues(signal.label()).set(entries.size());
-        if (backlog.pruned() > mark) {
+        if (state.isPruned()) {
             return true;
         }
         if (!entries.isEmpty()) {
@@ -159,28 +156,11 @@ public final class Committer implements Stepper {
             metrics.uncommittedFiles.labelValues(signal.label()).set(0);
         }
         VersionHint version = LakeTables.checked(table::version);
-        if (!hint.equals(Optional.of(version))) {
+        if (!state.hint().equals(Optional.of(version))) {
             version.write(lake.objects(), lake.config().directoryOf(signal));
         }
         lake.ledger().prune(signal, entries.isEmpty() ? mark : entries.getLast().number(), KEEP_COMMITTED);
-        return entries.stream().mapToLong(Entry::number).distinct().count() == MAX_PUBLISHES;
-    }
-
-    private void checkNotSetBack(Optional<VersionHint> hint, LakeTable table, Backlog backlog) throws IOException {
-        String name = table.signal().label();
-        if (hint.isPresent() && hint.get().isAheadOf(table.version())) {
-            throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
-                    + name + ", but the warehouse has " + hint.get().name());
-        }
-        if (table.mark() > backlog.newest()) {
-            throw new LakeSetBackException("the table " + name + " has publish " + table.mark()
-                    + ", but the ledger ends at " + backlog.newest());
-        }
-        // Another committer may have committed and pruned since the table was loaded.
-        if (backlog.pruned() > table.mark() && backlog.pruned() > lake.tables().load(table.signal()).mark()) {
-            throw new LakeSetBackException("the table " + name + " ends at publish " + table.mark()
-                    + ", but has had publish " + backlog.pruned());
-        }
+        return entries.stream().mapToLong(Entry::number).distinct().count() >= MAX_PUBLISHES;
     }
 
     private static void append(LakeTable table, long mark, List<Entry> entries) throws IOException {
@@ -190,7 +170,10 @@ public final class Committer implements Stepper {
             entries.forEach(entry -> append.appendFile(table.entryOf(entry.file())));
             // After a conflict Iceberg applies the append to the newer table, which may have these files already.
             append.validateWith(_ -> LakeTable.markOf(both.table()) == mark).commit();
-            both.updateProperties().set(LakeTable.MARK, Long.toString(entries.getLast().number())).commit();
+            both.updateProperties()
+                    .set(LakeTable.MARK, Long.toString(entries.getLast().number()))
+                    .set(LakeTable.MARK_FILE, entries.getLast().file().url().name())
+                    .commit();
             both.commitTransaction();
             return true;
         });

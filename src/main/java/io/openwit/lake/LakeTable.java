@@ -28,6 +28,10 @@ public final class LakeTable {
     /// of a snapshot, the mark would be lost when another engine compacts and expires.
     static final String MARK = "openwit.committed";
 
+    /// The table property with the name of a file of the mark's publish. It shows whether the ledger means the same
+    /// publish by that number.
+    static final String MARK_FILE = "openwit.committed-file";
+
     private final Signal signal;
     private final Table table;
     private final ParquetSchema columns;

@@ -4,6 +4,7 @@ import io.openwit.lake.ledger.LakeSetBackException;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectUrl;
 import io.openwit.storage.files.OneLine;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.apache.iceberg.exceptions.BadRequestException;
 import org.apache.iceberg.exceptions.ForbiddenException;
 import org.apache.iceberg.exceptions.NoSuchTableException;
 import org.apache.iceberg.exceptions.NotAuthorizedException;
+import org.apache.iceberg.exceptions.NotFoundException;
 import org.jspecify.annotations.Nullable;
 
 /// Loads the three tables from their catalog, and creates them at their first use. Thread-safe.
@@ -103,7 +105,12 @@ public final class LakeTables implements Closeable {
     ///
     /// @throws LakeSetBackException the warehouse has the table, and the catalog does not
     public LakeTable load(Signal signal) throws IOException {
-        return checked(() -> new LakeTable(signal, loadOrCreate(signal)));
+        try {
+            return checked(() -> new LakeTable(signal, loadOrCreate(signal)));
+        } catch (IOException e) {
+            forgetJdbcCatalog();
+            throw e;
+        }
     }
 
     /// A table for its columns and its directory, which hardly ever change. The result is shared, so it takes no commit.
@@ -121,6 +128,14 @@ public final class LakeTables implements Closeable {
         TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
         try {
             return current.loadTable(name);
+        } catch (NotFoundException e) {
+            // Superseded metadata is deleted after a hundred commits.
+            Optional<VersionHint> hint = VersionHint.read(objects, config.directoryOf(signal));
+            if (hint.isEmpty() || String.valueOf(e.getMessage()).contains(hint.get().name())) {
+                throw e;
+            }
+            throw new LakeSetBackException(
+                    "the catalog has an old version of the table " + name + ": " + e.getMessage());
         } catch (NoSuchTableException _) {
             // Another node may have created the table, and written its hint, since the line above.
             if (VersionHint.read(objects, config.directoryOf(signal)).isEmpty()) {
@@ -134,12 +149,8 @@ public final class LakeTables implements Closeable {
     }
 
     private void create(Catalog current, TableIdentifier name, Signal signal) {
-        SupportsNamespaces namespaces = (SupportsNamespaces) current;
-        Namespace namespace = name.namespace();
         try {
-            if (!namespaces.namespaceExists(namespace)) {
-                namespaces.createNamespace(namespace);
-            }
+            createNamespace(current, name.namespace());
             Schema schema = TableShape.schemaOf(signal);
             var _ = current.buildTable(name, schema)
                     .withPartitionSpec(TableShape.partitionsOf(schema))
@@ -149,6 +160,33 @@ public final class LakeTables implements Closeable {
             LOG.info("table created: table=" + name + " location=" + config.directoryOf(signal));
         } catch (AlreadyExistsException e) {
             LOG.log(Level.FINE, "another node was first: {0}", e.getMessage());
+        }
+    }
+
+    private static void createNamespace(Catalog current, Namespace namespace) {
+        SupportsNamespaces namespaces = (SupportsNamespaces) current;
+        if (!namespaces.namespaceExists(namespace)) {
+            namespaces.createNamespace(namespace);
+        }
+    }
+
+    /// Replaces the catalog's entry of a table. No file is deleted.
+    void register(Signal signal, ObjectUrl metadata) throws IOException {
+        TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
+        var _ = checked(() -> {
+            Catalog current = catalog();
+            createNamespace(current, name.namespace());
+            var _ = current.dropTable(name, false);
+            return current.registerTable(name, metadata.toString());
+        });
+        LOG.info("table registered: table=" + name + " metadata=" + metadata);
+    }
+
+    /// After a failure an empty Postgres may answer, and only a new catalog creates its tables there. The catalog has
+    /// no connections of its own.
+    private synchronized void forgetJdbcCatalog() {
+        if (config.catalog().isEmpty()) {
+            catalog = null;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.admin.AdminPath;
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.cluster.Drain;
@@ -225,6 +226,7 @@ final class Startup {
         stops.add("storage", storage::stop);
         lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store())::run));
         admin.show(storage);
+        lake.ifPresent(its -> admin.show(AdminPath.LAKE_REPAIR, storage.repairPage(its)));
         return storage;
     }
 

@@ -1,6 +1,8 @@
 package io.openwit.node;
 
+import io.openwit.admin.ConsolePage;
 import io.openwit.admin.api.ImportPages;
+import io.openwit.admin.api.RepairPage;
 import io.openwit.admin.api.SqlAnswers;
 import io.openwit.cluster.OtherStorage;
 import io.openwit.config.ConfigKeys;
@@ -13,6 +15,7 @@ import io.openwit.gateway.Gateway;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.StorageInside;
 import io.openwit.lake.Lake;
+import io.openwit.lake.repair.LakeRepair;
 import io.openwit.model.BatchId;
 import io.openwit.model.ClusterView;
 import io.openwit.model.Stepper;
@@ -24,6 +27,7 @@ import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.LakeWatch;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -159,6 +163,15 @@ final class StorageComponent {
 
     Store store() {
         return storage.store();
+    }
+
+    ConsolePage repairPage(Lake lake) {
+        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads());
+        return _ -> {
+            // This node may not have noticed the restore yet.
+            storage.lakeWatch().ifPresent(LakeWatch::round);
+            return RepairPage.of(repair.run());
+        };
     }
 
     /// The address of the storage, for other processes.

@@ -41,7 +41,7 @@ public final class ParquetFooter {
     }
 
     /// @param file names the file in messages
-    static ParquetFooter read(DiskFile in, Path file) throws IOException {
+    public static ParquetFooter read(DiskFile in, Path file) throws IOException {
         FileChecksums end = FileChecksums.read(in, file);
         FileMetaData content;
         try {

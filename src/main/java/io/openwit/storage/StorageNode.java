@@ -29,6 +29,7 @@ import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.Lander;
 import io.openwit.storage.receive.SharedSenders;
+import io.openwit.storage.sql.ForeignBatches;
 import io.openwit.storage.sql.LakeReader;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
@@ -245,6 +246,11 @@ public final class StorageNode implements AutoCloseable {
     /// Reports to the ledger of the lake. Runs on the thread `lake-watch`; empty without a lake.
     public Optional<LakeWatch> lakeWatch() {
         return watch;
+    }
+
+    /// For a repair of the lake.
+    public ForeignBatches foreignBatches() {
+        return new ForeignBatches(store.layout.temporary());
     }
 
     public SqlQuery sql() {

@@ -55,6 +55,32 @@ public final class SharedPostgres {
         return BY_OWNER.computeIfAbsent(owner, _ -> newDatabase());
     }
 
+    /// Copies a database as it is, and ends its connections for that.
+    ///
+    /// @param address of [#newDatabase]
+    /// @return the name of the copy
+    public static synchronized String backUp(String address) throws SQLException {
+        String name = nameIn(address);
+        String copy = "test" + ++databases;
+        running.execute("alter database " + name + " allow_connections false");
+        running.execute("select pg_terminate_backend(pid, 60000) from pg_stat_activity where datname = '" + name + "'");
+        running.execute("create database " + copy + " template " + name + " strategy file_copy");
+        running.execute("alter database " + name + " allow_connections true");
+        return copy;
+    }
+
+    /// Replaces a database under its clients.
+    ///
+    /// @param copy of [#backUp], or `template0` for an empty database
+    public static synchronized void restore(String address, String copy) throws SQLException {
+        running.execute("drop database " + nameIn(address) + " with (force)");
+        running.execute("create database " + nameIn(address) + " template " + copy + " strategy file_copy");
+    }
+
+    private static String nameIn(String address) {
+        return address.substring(address.lastIndexOf('/') + 1);
+    }
+
     private SharedPostgres() throws IOException {
         Path directory = Files.createTempDirectory("openwit-shared-postgres");
         Path log = directory.resolve("server.log");

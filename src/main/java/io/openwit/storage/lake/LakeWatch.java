@@ -75,7 +75,8 @@ public final class LakeWatch implements Stepper, PublishedBatches {
     public static void warnOfFormerLake(Store store) throws IOException {
         if (LastPublish.exists(store)) {
             LOG.warning(store.layout.root() + " has published rows in a lake, but lake.warehouse is not set: queries"
-                    + " lack those rows, new rows stay on this disk, and repeats of published batches are stored again");
+                    + " lack those rows, new rows stay on this disk, and a repeat of a published batch is stored"
+                    + " again");
         }
     }
 
@@ -114,7 +115,8 @@ public final class LakeWatch implements Stepper, PublishedBatches {
             store.telemetry.alarms().clear(Alarm.LAKE_SET_BACK, SUBJECT);
             afterReport.run();
         } catch (LakeSetBackException e) {
-            store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT, e.getMessage() + "; run `openwit lake repair`");
+            store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT,
+                    e.getMessage() + "; run `openwit lake repair`");
         } catch (IOException e) {
             // The committer of each node raises the alarm of this outage.
             LOG.log(Level.FINE, "this node reports to the ledger later: {0}", e.getMessage());

@@ -1,0 +1,129 @@
+package io.openwit.lake.repair;
+
+import io.openwit.disk.DamagedFileException;
+import io.openwit.lake.Lake;
+import io.openwit.lake.LakeTable;
+import io.openwit.lake.LakeTables;
+import io.openwit.model.BatchId;
+import io.openwit.model.Signal;
+import io.openwit.objects.ObjectStore;
+import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.ParquetFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.apache.iceberg.ManifestFile;
+import org.apache.iceberg.ManifestFiles;
+import org.apache.iceberg.Snapshot;
+import org.apache.iceberg.Table;
+
+/// Finds the files that were uploaded before a repair, and that neither a table nor the ledger knows. If their batches
+/// have no claims, the rows must come from the archives. Used by one thread.
+///
+/// Design note: these files are not published again, because the warehouse cannot tell a lost publish from an attempt
+/// that failed, and whose rows may have been erased since.
+final class LostPublishes {
+    private static final Logger LOG = Logger.getLogger(LostPublishes.class.getName());
+
+    /// The lake does not know when a batch arrived. A row arrives after its own time, unless the clock of its client is
+    /// ahead by more than this.
+    private static final Duration MARGIN = Duration.ofHours(1);
+
+    /// The names of one question to the ledger.
+    private static final int MAX_NAMES = 20_000;
+
+    private final Lake lake;
+    private final Instant before;
+    private long files;
+    private Instant oldest = Instant.MAX;
+
+    /// @param before newer files are those of publishes in flight
+    LostPublishes(Lake lake, Instant before) {
+        this.lake = lake;
+        this.before = before;
+    }
+
+    void search(Signal signal) throws IOException {
+        LakeTable table = lake.tables().load(signal);
+        Set<Long> known = LakeTables.checked(() -> filesOfAllSnapshots(table.iceberg()));
+        lake.objects().list(table.directory().resolve("data"), object -> {
+            if (object.url().name().endsWith(ParquetFile.SUFFIX) && object.modified().isBefore(before)
+                    && !known.contains(hashOf(object.url().name()))) {
+                look(object);
+            }
+        });
+    }
+
+    /// Hashes, so that a million files take 50 MB.
+    private static Set<Long> filesOfAllSnapshots(Table table) throws IOException {
+        Set<Long> manifests = new HashSet<>();
+        Set<Long> files = new HashSet<>();
+        for (Snapshot snapshot : table.snapshots()) {
+            for (ManifestFile manifest : snapshot.dataManifests(table.io())) {
+                if (manifests.add(hashOf(manifest.path()))) {
+                    try (var paths = ManifestFiles.readPaths(manifest, table.io(), table.specs())) {
+                        paths.forEach(path -> files.add(hashOf(path.substring(path.lastIndexOf('/') + 1))));
+                    }
+                }
+            }
+        }
+        return files;
+    }
+
+    private static long hashOf(String name) {
+        UUID digest = UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+        return digest.getMostSignificantBits() ^ digest.getLeastSignificantBits();
+    }
+
+    private void look(ObjectStore.Listed object) throws IOException {
+        try {
+            Optional<FileBatches> batches = FileBatches.read(lake.objects(), object.url(), object.bytes());
+            if (batches.isPresent() && !isClaimed(batches.get().names())) {
+                count(batches.get().oldestRow().filter(object.modified()::isAfter).orElse(object.modified()));
+            }
+        } catch (DamagedFileException e) {
+            LOG.log(Level.WARNING, "a damaged file counts as a lost publish: {0}", e.getMessage());
+            count(object.modified());
+        } catch (NoSuchFileException _) {
+            LOG.log(Level.FINE, "an orphan was deleted meanwhile: {0}", object.url());
+        }
+    }
+
+    private boolean isClaimed(BatchRanges names) throws IOException {
+        Set<BatchId> some = new HashSet<>();
+        for (Iterator<BatchId> each = names.ids().iterator(); each.hasNext();) {
+            some.add(each.next());
+            if (some.size() == MAX_NAMES || !each.hasNext()) {
+                if (!lake.ledger().claimed(some).containsAll(some)) {
+                    return false;
+                }
+                some.clear();
+            }
+        }
+        return true;
+    }
+
+    private void count(Instant time) {
+        files++;
+        oldest = time.isBefore(oldest) ? time : oldest;
+    }
+
+    long files() {
+        return files;
+    }
+
+    /// The time of arrival from which the archives have all lost rows; empty if none is lost.
+    Optional<Instant> restoreFrom() {
+        return files == 0 ? Optional.empty() : Optional.of(oldest.minus(MARGIN).truncatedTo(ChronoUnit.MINUTES));
+    }
+}
