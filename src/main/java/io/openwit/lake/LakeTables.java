@@ -113,7 +113,8 @@ public final class LakeTables implements Closeable {
         }
     }
 
-    /// A table for its columns and its directory, which hardly ever change. The result is shared, so it takes no commit.
+    /// A table for its columns and its directory, which hardly ever change. The result is shared, so it takes no
+    /// commit.
     public LakeTable recent(Signal signal) throws IOException {
         Loaded last = loaded.get(signal);
         if (last == null || clocks.monotonicNanos() - last.nanos > RECENT.toNanos()) {

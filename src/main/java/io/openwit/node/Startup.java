@@ -226,7 +226,7 @@ final class Startup {
         stops.add("storage", storage::stop);
         lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store())::run));
         admin.show(storage);
-        lake.ifPresent(its -> admin.show(AdminPath.LAKE_REPAIR, storage.repairPage(its)));
+        lake.ifPresent(its -> admin.show(AdminPath.LAKE_REPAIR, storage.repairPage(its.lake())));
         return storage;
     }
 

@@ -30,6 +30,8 @@ public final class PostgresLedger implements Ledger {
             on conflict (one) do update set holder = excluded.holder, ends_at = excluded.ends_at
             where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()""";
 
+    private static final String UNDEFINED_TABLE = "42P01";
+
     private final MetadataDatabase database;
     private final String name;
 
@@ -168,6 +170,18 @@ public final class PostgresLedger implements Ledger {
     }
 
     <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {
+        try {
+            return attempt(query);
+        } catch (IOException e) {
+            if (e.getCause() instanceof SQLException refusal && UNDEFINED_TABLE.equals(refusal.getSQLState())) {
+                // An empty database has replaced the prepared one, and the transaction had no effect.
+                return attempt(query);
+            }
+            throw e;
+        }
+    }
+
+    private <T> T attempt(MetadataDatabase.Query<T> query) throws IOException {
         try {
             prepare();
             return database.changeAndAsk(query);

@@ -19,6 +19,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.LandingFile.Arrival;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -160,7 +161,8 @@ class RepairTest {
         publish(second, 4);
         publish(second, 2);
 
-        assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class).hasMessageContaining("another publish");
+        assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class)
+                .hasMessageContaining("another publish");
         assertThat(repair(lake.lake).restoreFrom()).isEmpty();
         assertThat(rows()).isEqualTo(4 * ROWS);
     }
@@ -181,6 +183,7 @@ class RepairTest {
     }
 
     @Test
+    @Tag("nightly")
     void aRepairThatFailsAtAnyCallToTheWarehouseOnlyHasToRunAgain() throws Exception {
         publish(first, 1);
         String backup = backUp();
@@ -242,8 +245,9 @@ class RepairTest {
         List<DataFile> sources = lake.files(Signal.LOGS);
         Path target = dir.resolve("lake/foreign.parquet");
         try (Connection engine = DriverManager.getConnection("jdbc:duckdb:")) {
-            engine.createStatement().execute("copy (from read_parquet('" + dir + "/lake/openwit/logs/data/**/*.parquet',"
-                    + " hive_partitioning = false) where batch_id <> '" + batch + "') to '" + target + "'");
+            engine.createStatement().execute("""
+                    copy (from read_parquet('%s/lake/openwit/logs/data/**/*.parquet', hive_partitioning = false)
+                          where batch_id <> '%s') to '%s'""".formatted(dir, batch, target));
         }
         Table table = lake.lake.tables().load(Signal.LOGS).iceberg();
         var rewrite = table.newOverwrite().addFile(DataFiles.builder(table.spec())
