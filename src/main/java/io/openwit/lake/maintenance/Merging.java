@@ -60,6 +60,8 @@ final class Merging {
         smallFiles = new SmallFiles(upkeep);
     }
 
+    /// Plans, merges and commits.
+    ///
     /// @return whether more is due at once
     boolean round() throws IOException {
         Instant began = upkeep.now();

@@ -252,7 +252,7 @@ final class KeptLake implements AutoCloseable {
         }
 
         private void fire(String event) throws Throwable {
-            for (String pattern : hooks.keySet()) {
+            for (String pattern : List.copyOf(hooks.keySet())) {
                 if (event.matches(pattern)) {
                     hooks.remove(pattern).execute();
                 }

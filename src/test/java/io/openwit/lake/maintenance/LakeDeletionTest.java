@@ -3,6 +3,7 @@ package io.openwit.lake.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.LakeFile;
 import io.openwit.lake.ledger.LakePartition;
 import io.openwit.lake.ledger.LakeSetBackException;
@@ -10,6 +11,7 @@ import io.openwit.lake.ledger.Ledger;
 import io.openwit.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
+import io.openwit.objects.ObjectContent;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DataFiles;
@@ -202,6 +205,20 @@ class LakeDeletionTest {
         node.deleteOrphans();
 
         assertThat(upload).exists();
+    }
+
+    @Test
+    void searchForOrphansReadsTheClockOfABucket() throws Exception {
+        try (TestLake bucket = TestLake.inBucket()) {
+            bucket.commit();
+            ObjectUrl upload = bucket.config.directoryOf(Signal.LOGS).resolve("data/upload.parquet");
+            bucket.lake.objects().put(upload, ObjectContent.of(new byte[1]));
+            lake.pass(ORPHANED);
+
+            new Orphans(new Upkeep(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS).delete();
+
+            assertThat(bucket.lake.objects().size(upload)).isPresent();
+        }
     }
 
     @Test

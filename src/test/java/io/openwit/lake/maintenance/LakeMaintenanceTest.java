@@ -18,6 +18,10 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.iceberg.DataFile;
+import org.apache.iceberg.DataFiles;
+import org.apache.iceberg.Table;
+import org.apache.iceberg.expressions.Expressions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -84,6 +88,25 @@ class LakeMaintenanceTest {
         node.dropDays();
         assertThat(lake.files()).isEmpty();
         assertThat(claimed(waiting)).isEmpty();
+    }
+
+    @Test
+    void fileOfAnotherEngineWithAKeptDayStaysAndSoDoTheClaims() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        BatchId old = lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        Table table = lake.table();
+        table.updateSpec().removeField("batch_day").removeField(Expressions.bucket("tenant", 16)).commit();
+        DataFile mixed = DataFiles.builder(table.spec())
+                .withPath(table.location() + "/data/all-days.parquet")
+                .withRecordCount(2).withFileSizeInBytes(1).build();
+        table.newAppend().appendFile(mixed).commit();
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+
+        node.dropDays();
+
+        assertThat(lake.files()).extracting(DataFile::location).containsExactly(mixed.location());
+        assertThat(claimed(old)).hasSize(1);
     }
 
     @Test

@@ -22,10 +22,11 @@ import java.util.stream.IntStream;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.Snapshot;
 import org.apache.iceberg.Table;
-import org.apache.iceberg.types.Types;
 import org.apache.iceberg.exceptions.CommitFailedException;
+import org.apache.iceberg.types.Types;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +107,19 @@ class LakeMergeTest {
         node.merge();
 
         assertThat(lake.files()).extracting(DataFile::location).hasSize(2).contains(first.location());
+    }
+
+    @Test
+    @Tag("nightly")
+    void manifestsDoNotPileUp() throws IOException {
+        for (int day = 0; day < 120; day++) {
+            lake.publish("acme", lake.today.minusDays(day));
+            lake.commit();
+            node.merge();
+        }
+
+        assertThat(lake.table().currentSnapshot().allManifests(lake.table().io())).hasSizeLessThan(100);
+        assertThat(lake.bodies()).containsExactlyInAnyOrderElementsOf(lake.published);
     }
 
     enum Rival {
