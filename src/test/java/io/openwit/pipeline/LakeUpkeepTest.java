@@ -51,7 +51,7 @@ class LakeUpkeepTest {
                         .sum();
 
                 await().atMost(LIMIT).pollInterval(Duration.ofSeconds(1)).until(() -> lake.rows(Signal.LOGS) >= rows);
-                assertThat(Sql.of(node).rows("select count(*) as n, count(distinct attributes['seq']) as d from logs")
+                assertThat(Sql.of(node).rows("select count(*) as n, count(distinct attributes['load.seq']) d from logs")
                         .getFirst().toString()).isEqualTo("{\"n\":" + rows + ",\"d\":" + rows + "}");
                 node.stop();
                 assertThat(node.errors()).doesNotContain("lake-maintenance-failed", "did not end", "SEVERE");

@@ -1,6 +1,7 @@
 package io.openwit.lake.maintenance;
 
 import io.openwit.disk.Attempts.Advice;
+import io.openwit.lake.CommitName;
 import io.openwit.lake.LakeTable;
 import io.openwit.lake.ledger.LakePartition;
 import io.openwit.lake.maintenance.FileMerge.Merged;
@@ -43,9 +44,6 @@ final class Merging {
     private static final Duration MAX_ROUND = Duration.ofMinutes(1);
 
     private static final int MAX_FAILURES = 3;
-
-    /// The key in the summary of a snapshot by which a round recognises its commit.
-    private static final String ROUND_KEY = "openwit.merge";
 
     private final Upkeep upkeep;
     private final Signal signal;
@@ -175,14 +173,14 @@ final class Merging {
         /// After any failure but a refused validation, the commit may have had its effect, so the uploads stay.
         void commit() throws IOException {
             LakeTable newest = upkeep.load(signal);
-            String name = merged.getFirst().file().url().name();
-            RewriteFiles rewrite = newest.iceberg().newRewrite().validateFromSnapshot(snapshotId).set(ROUND_KEY, name);
+            CommitName name = CommitName.draw(upkeep.random());
+            RewriteFiles rewrite = newest.iceberg().newRewrite().validateFromSnapshot(snapshotId);
             for (Merged each : merged) {
                 each.sources().forEach(rewrite::deleteFile);
                 rewrite.addFile(newest.entryOf(each.file()));
             }
             try {
-                rewrite.validateWith(_ -> upkeep.now().isBefore(began.plus(MAX_ATTEMPT))).commit();
+                name.commit(rewrite, () -> upkeep.now().isBefore(began.plus(MAX_ATTEMPT)));
             } catch (ValidationException e) {
                 LOG.log(Level.FINE, "a round of merges begins again: {0}", e.getMessage());
                 upkeep.metrics().mergeConflicts.labelValues(signal.label()).inc();
@@ -200,14 +198,12 @@ final class Merging {
 
         /// The uploads may have rows that an erasure has just removed, so they do not wait for [Orphans]. But Iceberg
         /// repeats a commit whose answer was lost, and that then conflicts with itself.
-        private void discardUnlessCommitted(String name) throws IOException {
+        private void discardUnlessCommitted(CommitName name) throws IOException {
             Table newest = upkeep.load(signal).iceberg();
-            boolean isCommitted = References.metadataOf(newest).snapshots().stream()
-                    .anyMatch(snapshot -> snapshot.summary() != null && name.equals(snapshot.summary().get(ROUND_KEY)));
-            // Otherwise the snapshot of the commit may have expired already.
+            // Without all snapshots since the round began, that of the commit may have expired already.
             boolean hasAllSnapshots = SnapshotUtil.currentAncestorIds(newest).stream()
                     .anyMatch(id -> id == snapshotId || Objects.equals(newest.snapshot(id).parentId(), snapshotId));
-            if (!isCommitted && hasAllSnapshots) {
+            if (hasAllSnapshots && !name.isAmong(newest.snapshots())) {
                 for (Merged each : merged) {
                     upkeep.lake().objects().delete(each.file().url());
                 }

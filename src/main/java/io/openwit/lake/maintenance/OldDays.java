@@ -1,5 +1,6 @@
 package io.openwit.lake.maintenance;
 
+import io.openwit.lake.CommitName;
 import io.openwit.lake.LakeTable;
 import io.openwit.lake.ledger.OldClaims;
 import io.openwit.model.Signal;
@@ -104,7 +105,7 @@ final class OldDays {
             // This also removes the delete files of those days.
             removal.deleteFromRowFilter(dropped);
         }
-        removal.commit();
+        CommitName.draw(upkeep.random()).commit(removal, () -> true);
         upkeep.metrics().droppedFiles.labelValues(signal.label()).inc(found.whole.size());
         LOG.info("days dropped from the lake: table=" + signal.label() + " before=" + firstKept + " files="
                 + found.whole.size() + " bytes=" + found.whole.stream().mapToLong(DataFile::fileSizeInBytes).sum());

@@ -21,6 +21,7 @@ import java.util.Set;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DataFiles;
 import org.apache.iceberg.Table;
+import org.apache.iceberg.exceptions.CommitFailedException;
 import org.apache.iceberg.expressions.Expressions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +108,23 @@ class LakeMaintenanceTest {
 
         assertThat(lake.files()).extracting(DataFile::location).containsExactly(mixed.location());
         assertThat(claimed(old)).hasSize(1);
+    }
+
+    @Test
+    void removalWhoseAnswerIsLostUndoesNoLaterCommit() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        node.once("after commit", () -> {
+            lake.add(1);
+            throw new CommitFailedException("lost");
+        });
+
+        assertThatThrownBy(node::dropDays).isInstanceOf(IOException.class);
+        node.dropDays();
+
+        assertThat(lake.bodies()).containsExactly("2-0", "2-1", "2-2");
     }
 
     @Test

@@ -177,9 +177,13 @@ class LakeMergeTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void commitWhoseAnswerIsLostLeavesEachRowOnce(boolean looksLikeAConflict) throws IOException {
+        // This file keeps the manifest of the sources in the table.
+        lake.publish("acme", lake.today.minusDays(2));
         lake.add(2);
         lake.pass(QUIET);
         node.once("after commit", () -> {
+            lake.publish("acme", lake.today.minusDays(1));
+            lake.commit();
             throw looksLikeAConflict ? new CommitFailedException("lost") : new IllegalStateException("lost");
         });
 
@@ -188,8 +192,8 @@ class LakeMergeTest {
         }
         node.merge();
 
-        assertThat(lake.files()).hasSize(1);
         assertThat(lake.bodies()).containsExactlyInAnyOrderElementsOf(lake.published);
+        assertThat(lake.files()).hasSize(3);
         lake.assertHintIsCurrent();
     }
 
