@@ -53,12 +53,18 @@ public final class LakeConversion implements Conversion {
 
     private static final Logger LOG = Logger.getLogger(LakeConversion.class.getName());
 
+    /// Each failed publish leaves its uploads as orphans, so the pause after it doubles up to this limit.
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
     private final Store store;
     private final Lake lake;
     private final RandomGenerator random;
     private final Executor uploaders;
     private final LastPublish last;
     private final LakeMetrics metrics;
+
+    /// The attempts in a row that have uploaded files and could not publish them. Owned by the converter's thread.
+    private int failedPublishes;
 
     /// @param random for the names of files; no other process draws the same numbers
     /// @param uploaders runs the uploads
@@ -123,8 +129,11 @@ public final class LakeConversion implements Conversion {
         List<LakeFile> files = upload(landing, fresh, parts, written);
         written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
         Set<BatchId> unclaimed = written.stream().flatMap(LakeConversion::rivalsOf).collect(Collectors.toSet());
+        failedPublishes++;
         // Even without claims, so that the node has a publish that is as new as those on which it relies.
-        if (!publish(began, unclaimed, claims, files)) {
+        boolean isPublished = publish(began, unclaimed, claims, files);
+        failedPublishes = 0;
+        if (!isPublished) {
             return false;
         }
         metrics.batches.labelValues("published").inc(written.size());
@@ -198,6 +207,12 @@ public final class LakeConversion implements Conversion {
         } catch (IOException e) {
             LOG.log(Level.INFO, "files stay in the lake as orphans: {0}", e.getMessage());
         }
+    }
+
+    @Override
+    public Duration pause() {
+        Duration doubled = Conversion.super.pause().multipliedBy(1L << Math.clamp(failedPublishes - 1, 0, 10));
+        return doubled.compareTo(MAX_PAUSE) < 0 ? doubled : MAX_PAUSE;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.telemetry.Alarm;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -20,6 +21,11 @@ public interface Conversion {
 
     /// Called instead of [#write] if the landing file has disappeared.
     default void abandon() throws IOException {}
+
+    /// How long to wait after a failure of [#write].
+    default Duration pause() {
+        return Converter.RETRY_AFTER;
+    }
 
     /// The alarm for a failure of [#write].
     Alarm alarmOf(IOException failure);

@@ -35,7 +35,7 @@ import java.util.logging.Logger;
 public final class Converter implements Stepper {
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
 
-    private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
+    static final Duration RETRY_AFTER = Duration.ofSeconds(2);
 
     private final Store store;
     private final Disk disk;
@@ -84,7 +84,7 @@ public final class Converter implements Stepper {
             if (store.isStopping()) {
                 return false;
             }
-            notBefore = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
+            notBefore = store.clocks.monotonicNanos() + conversion.pause().toNanos();
             raise(landing, e);
             return false;
         }
@@ -97,7 +97,8 @@ public final class Converter implements Stepper {
             raised = alarm;
         }
         store.telemetry.alarms().raise(alarm, landing.file() + ": " + e.getClass().getSimpleName() + ": "
-                + OneLine.of(String.valueOf(e.getMessage())) + "; retrying every " + RETRY_AFTER.toSeconds() + " s");
+                + OneLine.of(String.valueOf(e.getMessage())) + "; retrying every " + conversion.pause().toSeconds()
+                + " s");
     }
 
     @Override

@@ -1,7 +1,10 @@
 package io.openwit.storage.lake;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.openwit.disk.FileDisk;
+import io.openwit.handoff.TestClocks;
 import io.openwit.lake.TestLake;
 import io.openwit.model.Signal;
 import io.openwit.storage.RawPut;
@@ -9,8 +12,11 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.LandingFile.Arrival;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +44,38 @@ class PublishTest {
             assertThat(lake.rows(Signal.LOGS)).isEqualTo(2 * ROWS);
             assertThat(second.telemetry.metrics().lake.batches.labelValues("claimed").get()).isEqualTo(2);
         }
+    }
+
+    @Test
+    void aPublishThatPostgresKeepsRefusingLeavesFewOrphans() throws Exception {
+        TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
+        try (TestLake lake = TestLake.inDirectory(dir.resolve("lake"));
+                RunningStorage storage = new RunningStorage(
+                        new FileDisk(), RunningStorage.eager(dir.resolve("s1")),
+                        Optional.of(telemetry -> lake.open("s1", telemetry)), Optional.empty(), clocks)) {
+            lake.commit();
+            alterFiles(lake, "add constraint refusing check (false)");
+            put(storage, "n1", 1);
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> storage.node.converter().step() || !storage.telemetry.alarms().standing().isEmpty());
+
+            for (int second = 0; second < 180; second++) {
+                clocks.advanceMillis(1_000);
+                storage.node.converter().step();
+            }
+
+            assertThat(RunningStorage.files(dir.resolve("lake"), ".parquet")).hasSizeBetween(2, 7);
+            alterFiles(lake, "drop constraint refusing");
+            clocks.advanceMillis(60_000);
+            storage.convertAll();
+            lake.commit();
+            assertThat(lake.rows(Signal.LOGS)).isEqualTo(ROWS);
+        }
+    }
+
+    private static void alterFiles(TestLake lake, String change) throws IOException {
+        lake.database.changeAndAsk(
+                connection -> connection.createStatement().execute("alter table openwit_lake_files " + change));
     }
 
     private static void put(RunningStorage storage, String node, int batch) {
