@@ -70,6 +70,12 @@ class ArchiveInBucketTest {
             assertThat(restored.errors()).isEmpty();
             assertThat(restored.out()).contains("40 batches: 40 answered", 40 * ROWS + " rows");
             assertThat(texts(second)).hasSize(40 * ROWS).containsExactlyInAnyOrderElementsOf(texts(first));
+            Ended toOutput = archive(
+                    "restore", url, "--output", "copy", "--tenant", "t2", "--set",
+                    "outputs=[{name: copy, flight: {endpoint: 'grpc://127.0.0.1:" + second.port() + "'}}]", "--state",
+                    directory.resolve("output.state").toString());
+            assertThat(toOutput.code()).as(toOutput.errors()).isZero();
+            assertThat(texts(second)).hasSize(50 * ROWS);
             assertThat(archive("verify", url).out()).contains("40 batches", "no damage found");
             assertThat(archive("ls", url, "--tenant", "t1", "--signal", "logs").out()).contains("days, 10 batches");
         }
@@ -106,6 +112,31 @@ class ArchiveInBucketTest {
 
             assertThat(erased.code()).as(erased.errors()).isZero();
             assertThat(archive("verify", url).out()).contains("6 batches", "no damage found").doesNotContain("t1");
+        }
+    }
+
+    @Test
+    void theAlarmOfLostRowsNamesTheBucketAndItsRowsReturnToStorage() throws Exception {
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+            send(node, 8);
+            node.awaitDone("handoff", LIMIT);
+        }
+        new FileDisk().deleteTree(data);
+
+        try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+            await().atMost(LIMIT).until(() -> node.admin("/health/ready").contains("storage-rows-lost"));
+            assertThat(node.admin("/health/ready")).contains("openwit archive restore " + url + "/n1");
+            send(node, 1);
+            for (int time = 0; time < 2; time++) {
+                Ended restored = archive(
+                        "restore", url.resolve("n1"), "--endpoint", "grpc://" + node.door("flight"), "--state",
+                        directory.resolve("restore.state").toString());
+                assertThat(restored.code()).as(restored.errors()).isZero();
+            }
+
+            await().atMost(LIMIT).untilAsserted(() -> assertThat(Ended.openwit(
+                    directory, "query", "--url", node.url("admin", "").toString(), "select count(*) from logs").out())
+                    .containsPattern("\\b" + 9 * ROWS + "\\b"));
         }
     }
 
