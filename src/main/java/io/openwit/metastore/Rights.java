@@ -33,7 +33,7 @@ final class Rights {
                 select 'openwit_' || name, '{select,insert,update,delete}'::text[]
                 from unnest('{nodes,logs,batches,batch_failures,follower_positions,follower_history,archive_files,
                     archive_gaps,fingerprint_key,control_lease,drains,lake,lake_files,lake_pruned,
-                    lake_claims,lake_publishers,lake_lease,lake_nodes}'::text[]) name
+                    lake_claims,lake_publishers,lake_lease,lake_nodes,lake_peers}'::text[]) name
                 union all values ('openwit_schema_history', '{select}'::text[]),
                     ('iceberg_tables', '{select,insert,update,delete}'),
                     ('iceberg_namespace_properties', '{select,insert,update,delete}'),
