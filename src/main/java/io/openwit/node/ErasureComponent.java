@@ -8,10 +8,12 @@ import io.openwit.disk.FileDisk;
 import io.openwit.erase.ErasurePages;
 import io.openwit.erase.Erasures;
 import io.openwit.erase.InputLetterEraser;
+import io.openwit.erase.LakeEraser;
 import io.openwit.erase.Neighbours;
 import io.openwit.erase.QuarantineCheck;
 import io.openwit.erase.StorageEraser;
 import io.openwit.handoff.HandoffConfig;
+import io.openwit.lake.erase.LakeErasure;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,6 +49,11 @@ final class ErasureComponent {
         own.obey(erasures);
         erasures.add(new StorageEraser(own));
         erasures.add(new QuarantineCheck(own));
+    }
+
+    /// Makes the erasure of the storage include its lake.
+    void add(LakeErasure.Parts lake) {
+        erasures.add(new LakeEraser(storage.orElseThrow(), lake, erasures));
     }
 
     void add(HandoffComponent handoff) {

@@ -7,15 +7,22 @@ import io.openwit.lake.Committer;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeConfig;
 import io.openwit.lake.LakeTables;
+import io.openwit.lake.erase.LakeErasure;
+import io.openwit.lake.erase.Rewriter;
+import io.openwit.lake.erase.TenantDays;
+import io.openwit.lake.erase.WatchedSteps;
 import io.openwit.lake.ledger.OldClaims;
+import io.openwit.lake.ledger.PostgresErasingLedger;
 import io.openwit.lake.ledger.PostgresLedger;
 import io.openwit.lake.ledger.PostgresOldClaims;
 import io.openwit.lake.maintenance.Maintenance;
 import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.process.CommandException;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 import java.util.logging.Logger;
 
@@ -24,11 +31,13 @@ final class LakeComponent {
     private static final Logger LOG = Logger.getLogger(LakeComponent.class.getName());
     private static final String COMMIT = "lake-commit";
     private static final String MAINTAIN = "lake-maintenance";
+    private static final String TENANT_DAYS = "lake-tenant-days";
 
     private final Wiring wiring;
     private final Lake lake;
     private final Committer committer;
     private final OldClaims oldClaims;
+    private final PostgresLedger ledger;
 
     /// Ends the start if the warehouse, Postgres or the catalog refuses this node, but not if they are only away.
     ///
@@ -39,8 +48,9 @@ final class LakeComponent {
         lake = Lake.open(
                 wiring.get(ConfigKeys.NODE_ID_KEY), config, objects.open(ConfigKeys.LAKE_WAREHOUSE),
                 metadata.database(), wiring.clocks());
+        ledger = new PostgresLedger(metadata.database(), config.toString());
         if (!metadata.isStarting()) {
-            checkLedger(new PostgresLedger(metadata.database(), config.toString()));
+            checkLedger(ledger);
         }
         oldClaims = new PostgresOldClaims(metadata.database());
         if (config.catalog().isPresent()) {
@@ -83,13 +93,21 @@ final class LakeComponent {
     }
 
     /// @return ends the maintenance; the caller runs it before the store is closed
-    Runnable maintainWith(Store store) {
+    Runnable maintainWith(Store store, ErasureComponent erasure) {
         Maintenance maintenance = new Maintenance(
                 lake, oldClaims, store, wiring.get(ConfigKeys.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL,
                 committer::holdsLease, wiring.random());
-        wiring.loops().start(MAINTAIN, maintenance);
+        Rewriter rewriter = new Rewriter(
+                lake, committer, store, new SqlRowRemoval(store.layout.disk(), store.layout.temporary()),
+                wiring.random());
+        WatchedSteps tasks = new WatchedSteps(maintenance);
+        WatchedSteps days = new WatchedSteps(new TenantDays(rewriter, committer::holdsLease, store.retention::dropped));
+        erasure.add(new LakeErasure.Parts(rewriter, new PostgresErasingLedger(ledger), List.of(tasks, days)));
+        wiring.loops().start(MAINTAIN, tasks);
+        wiring.loops().start(TENANT_DAYS, days);
         return () -> {
             maintenance.stop();
+            wiring.loops().stop(TENANT_DAYS, wiring.stopTimeout());
             wiring.loops().stop(MAINTAIN, wiring.stopTimeout());
         };
     }

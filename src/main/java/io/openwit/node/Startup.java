@@ -224,7 +224,7 @@ final class Startup {
         StorageComponent storage =
                 StorageComponent.start(wiring, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
         stops.add("storage", storage::stop);
-        lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store())::run));
+        lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store(), erasure)::run));
         admin.show(storage);
         lake.ifPresent(its -> admin.show(AdminPath.LAKE_REPAIR, storage.repairPage(its.lake())));
         return storage;

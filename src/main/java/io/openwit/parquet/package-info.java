@@ -1,4 +1,4 @@
-/// Writes sealed rows as Parquet files, and merges such files.
+/// Writes sealed rows as Parquet files, merges such files, and removes rows from them.
 ///
 /// ```
 ///  batches ─► ExpandedSize ─► RowGroups                                     which rows form a row group
@@ -8,6 +8,8 @@
 ///  small row groups             │
 ///     ChunkPages ─► ChunkReader ┘                                           ParquetMerge
 ///  large row groups ─► RowGroupCopy ──────────────────────────► file
+///
+///  ChunkReader ─► KeptRows ─► ChunkBuilder, without some rows               ParquetFilter
 /// ```
 ///
 /// [FileChecksums] and [LargePages] protect the files. [PageCheck] checks the files of earlier releases.

@@ -1,10 +1,13 @@
 package io.openwit.storage;
 
+import io.openwit.disk.Disk;
 import io.openwit.model.Errands;
 import io.openwit.storage.files.StoredTenant;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// One erasure of a tenant in storage. The lander must refuse the tenant's batches from before the first call until
 /// the erasure is complete. After a crash a new object begins again.
@@ -17,6 +20,9 @@ public final class StorageErasure {
 
     /// Landing files from this number on have no rows of the tenant; 0 before the first call.
     private long firstWithout;
+
+    /// The temporary files at the first call of [#awaitCopies]; null before it.
+    private @Nullable List<Path> copies;
 
     public StorageErasure(StoredTenant files, Errands lander, Errands keeper) {
         this.files = files;
@@ -42,5 +48,18 @@ public final class StorageErasure {
             return Optional.of("its files are deleted as soon as no query reads them");
         }
         return Optional.empty();
+    }
+
+    /// Waits for the files that queries have downloaded from the lake and from other storage nodes. Call this when the
+    /// lake has no rows of the tenant, so that later downloads have none.
+    ///
+    /// @return what the erasure waits for; empty when the files are gone
+    public Optional<String> awaitCopies() throws IOException {
+        Disk disk = files.store().layout.disk();
+        if (copies == null) {
+            copies = files.downloads();
+        }
+        return copies.stream().filter(disk::exists).findFirst()
+                .map(copy -> copy + " is deleted as soon as no query reads it");
     }
 }

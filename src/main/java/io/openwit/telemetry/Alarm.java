@@ -251,6 +251,11 @@ public enum Alarm {
             "Postgres or the catalog is older than the lake, because it was restored. No node publishes, commits or"
                     + " deletes, and rows wait in the WAL.",
             "Run `./openwit lake repair`."),
+    LAKE_TENANT_DAYS_FAILED(
+            "lake-tenant-days-failed",
+            "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries again"
+                    + " each minute. Their rows stay meanwhile.",
+            "Bring back Postgres, the bucket or the catalog, or run the statement that the alarm names."),
     LOG_SET_BACK(
             "log-set-back",
             "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"

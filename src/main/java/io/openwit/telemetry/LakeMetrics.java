@@ -15,6 +15,8 @@ public final class LakeMetrics {
     public final Counter filesPublished;
     public final Counter filesImported;
     public final Counter conflicts;
+    public final Counter filesSearched;
+    public final Counter filesRewritten;
     public final Gauge cacheBytes;
     public final Counter cacheReads;
     public final Counter peerCalls;
@@ -68,6 +70,12 @@ public final class LakeMetrics {
                 new Label("result", "`answered`, or `silent` if the query went on without the node"));
         peerBytes = all.counter(
                 "openwit_lake_peer_bytes_total", "bytes", "Landed rows that queries have got from other storage nodes");
+        filesSearched = all.counter(
+                "openwit_lake_searched_files_total", "files",
+                "Objects that this node has downloaded for an erasure, or for the retention of single tenants");
+        filesRewritten = all.counter(
+                "openwit_lake_rewritten_files_total", "files",
+                "Files of the tables that this node has replaced, to remove the rows of single tenants");
         committer = all.gauge(
                 "openwit_lake_committer", "0 or 1", "Whether this node holds the lease to commit to the tables");
         commits = all.counter("openwit_lake_commits_total", "commits", "Appends of published files to a table", TABLE);

@@ -1,9 +1,12 @@
 package io.openwit.storage.files;
 
+import io.openwit.disk.Disk;
 import io.openwit.model.TenantId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -51,6 +54,20 @@ public record StoredTenant(Store store, TenantId tenant) {
     /// Whether a query still reads a copy of a landing file before this number. May be called by any thread.
     public boolean hasCopiesBefore(long number) throws IOException {
         return newestBefore(store.layout.temporary(), number).isPresent();
+    }
+
+    /// The temporary files that do not come from this node's landing files. May be called by any thread.
+    public List<Path> downloads() throws IOException {
+        Disk disk = store.layout.disk();
+        List<Path> files = new ArrayList<>();
+        for (Path directory : List.of(store.layout.temporary(), store.layout.temporary().resolve("lake"))) {
+            for (String name : disk.isDirectory(directory) ? disk.list(directory) : List.<String>of()) {
+                if (!OF_LANDING.matcher(name).matches() && !disk.isDirectory(directory.resolve(name))) {
+                    files.add(directory.resolve(name));
+                }
+            }
+        }
+        return files;
     }
 
     private Optional<Path> newestBefore(Path directory, long number) throws IOException {

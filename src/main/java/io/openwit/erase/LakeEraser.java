@@ -1,0 +1,60 @@
+package io.openwit.erase;
+
+import io.openwit.lake.erase.ErasedRows;
+import io.openwit.lake.erase.LakeErasure;
+import io.openwit.lake.scan.LakeCache;
+import io.openwit.model.BatchId;
+import io.openwit.model.Erased;
+import io.openwit.model.TenantId;
+import io.openwit.storage.StorageErasure;
+import io.openwit.storage.StorageNode;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Erases a tenant in a storage with a lake: first on its disk, which publishes the landed rows, then in the tables,
+/// and last in the copies that queries have downloaded.
+public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, Erased erased) implements Eraser {
+    @Override
+    public Place place() {
+        return Place.STORAGE;
+    }
+
+    @Override
+    public Optional<String> describe(TenantId tenant) throws IOException {
+        return Stream.of(lake.describe(tenant), new StorageEraser(storage).describe(tenant))
+                .flatMap(Optional::stream)
+                .reduce((inLake, onDisk) -> inLake + "; on this node: " + onDisk);
+    }
+
+    @Override
+    public Work begin(Erasure erasure) {
+        List<BatchId> cuts =
+                erasure.cuts().values().stream().filter(cut -> erasure.takingPart().contains(cut.node())).toList();
+        StorageErasure local = storage.erasureOf(erasure.tenant());
+        return new Work() {
+            private @Nullable LakeErasure tables;
+            private boolean isOffTheDisk;
+
+            @Override
+            public Optional<String> advance() throws IOException {
+                Optional<String> wait = isOffTheDisk ? Optional.empty() : local.advance();
+                isOffTheDisk = wait.isEmpty();
+                if (tables == null) {
+                    tables = new LakeErasure(
+                            lake, new ErasedRows.Cuts(erasure.tenant(), erasure.ordered(), cuts), erased);
+                }
+                if (wait.isEmpty()) {
+                    wait = tables.advance();
+                }
+                if (wait.isEmpty()) {
+                    storage.lakeCache().ifPresent(LakeCache::clear);
+                    wait = local.awaitCopies();
+                }
+                return wait;
+            }
+        };
+    }
+}

@@ -1,0 +1,371 @@
+package io.openwit.lake.erase;
+
+import static io.openwit.lake.erase.ErasingStorage.ERASED;
+import static io.openwit.lake.erase.ErasingStorage.NEIGHBOUR;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.disk.FileDisk;
+import io.openwit.erase.Eraser;
+import io.openwit.lake.TableShape;
+import io.openwit.lake.TestLake;
+import io.openwit.lake.ledger.LakeFile;
+import io.openwit.lake.ledger.LakePartition;
+import io.openwit.lake.ledger.LakeSetBackException;
+import io.openwit.model.RetentionDays;
+import io.openwit.model.Signal;
+import io.openwit.model.Stepper;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.parquet.OpenedBytes;
+import io.openwit.parquet.ParquetFooter;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.SteppedStore;
+import io.openwit.storage.files.DroppedDays;
+import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.sql.SqlRowRemoval;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.avro.file.DataFileStream;
+import org.apache.avro.generic.GenericDatumReader;
+import org.apache.iceberg.DataFile;
+import org.apache.iceberg.DeleteFile;
+import org.apache.iceberg.FileFormat;
+import org.apache.iceberg.FileMetadata;
+import org.apache.iceberg.Table;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LakeErasureTest {
+    private static final String GONE = ERASED.value();
+    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    @TempDir
+    Path dir;
+
+    private TestLake lake;
+    private ErasingStorage first;
+
+    /// The table has one file with the batches 1, 2 and 3, of which 2 is the neighbour's.
+    @BeforeEach
+    void fill() throws Exception {
+        lake = TestLake.inDirectory(dir.resolve("warehouse"));
+        first = new ErasingStorage(lake, "s1", dir);
+        first.land("n1", 1, GONE).land("n1", 2, NEIGHBOUR).land("n1", 3, GONE).publish();
+        lake.commit();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        first.close();
+        lake.close();
+    }
+
+    private Table table() throws IOException {
+        return lake.lake.tables().load(Signal.LOGS).iceberg();
+    }
+
+    private static Path pathOf(DataFile file) {
+        return Path.of("/", ObjectUrl.parse(file.location()).key());
+    }
+
+    /// The files that have the text, also in compressed form.
+    private List<Path> filesWith(String text, String directory) throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path file : RunningStorage.files(dir.resolve(directory), "")) {
+            StringBuilder content = new StringBuilder(Files.readString(file, StandardCharsets.ISO_8859_1));
+            if (file.toString().endsWith(".parquet")) {
+                content.append(OpenedBytes.of(file));
+            } else if (file.toString().endsWith(".avro")) {
+                try (var records = new DataFileStream<>(Files.newInputStream(file), new GenericDatumReader<>())) {
+                    records.forEach(content::append);
+                }
+            }
+            if (content.indexOf(text) >= 0) {
+                found.add(file);
+            }
+        }
+        return found;
+    }
+
+    private List<Path> dataWithTenant() throws IOException {
+        return filesWith(GONE, "warehouse/openwit/logs/data");
+    }
+
+    @Test
+    void noObjectLedgerRowOrLocalFileKeepsTheTenant() throws Exception {
+        DataFile source = lake.files(Signal.LOGS).getFirst();
+        // What a merge leaves: an earlier snapshot, and its source.
+        Path merged = Files.copy(pathOf(source), pathOf(source).resolveSibling("merged.parquet"));
+        table().newRewrite().deleteFile(source).addFile(entryOf(merged)).commit();
+        Files.copy(merged, merged.resolveSibling("orphan.parquet"));
+        Files.write(merged.resolveSibling(".draft.tmp"), GONE.getBytes(StandardCharsets.UTF_8));
+        first.land("n1", 4, GONE, SealedLogs.MIDNIGHT + DAY_NANOS).land("n1", 5, "other").publish();
+        first.land("n1", 6, GONE).land("n1", 7, NEIGHBOUR).land("gone", 8, GONE);
+        assertThat(first.batches()).hasSize(8);
+        assertThat(filesWith(GONE, "s1/tmp")).isNotEmpty();
+        assertThat(first.eraser.describe(ERASED).orElseThrow())
+                .contains("files of the lake that may have its rows: 2", "not yet Parquet: 4");
+
+        first.finish(first.order(7));
+
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+        assertThat(filesWith(GONE, "s1")).isEmpty();
+        assertThat(lake.lake.ledger().above(Signal.LOGS, 0, 100).entries()).isEmpty();
+        assertThat(first.eraser.describe(ERASED)).isEmpty();
+        assertThat(first.batches()).containsExactly(2, 5, 7);
+    }
+
+    private DataFile entryOf(Path file) throws IOException {
+        LakePartition partition =
+                new LakePartition(Signal.LOGS, LandedBatch.dayOf(SealedLogs.MIDNIGHT), TableShape.bucketOf(ERASED));
+        return lake.lake.tables().load(Signal.LOGS)
+                .entryOf(LakeFile.of(partition, ObjectUrl.of(file), ParquetFooter.read(new FileDisk(), file)));
+    }
+
+    @Test
+    void slowerNodeKeepsLaterRowsAndRemovesWhatItPublishesLate() throws Exception {
+        try (ErasingStorage slow = new ErasingStorage(lake, "s2", dir);
+                ErasingStorage later = new ErasingStorage(lake, "s3", dir)) {
+            slow.land("n1", 4, GONE).land("n1", 5, NEIGHBOUR);
+            first.finish(first.order(5));
+            later.land("n1", 6, GONE).publish();
+            assertThat(slow.order(5).advance()).isPresent();
+            // An ingest node without a cut joins, and an erased batch arrives at a node that has no order.
+            later.land("n9", 7, GONE).land("n1", 1, GONE).publish();
+
+            slow.finish(slow.resume());
+
+            assertThat(slow.batches()).containsExactly(2, 5, 6, 7);
+        }
+    }
+
+    @Test
+    void uploadOfAnotherNodeIsDeletedOnlyIfItCannotBePublishedAnyMore() throws Exception {
+        try (ErasingStorage slow = new ErasingStorage(lake, "s2", dir)) {
+            // Two files, and the erasure runs between their uploads and their publish.
+            slow.land("n1", 4, GONE).land("n1", 5, NEIGHBOUR).land("n1", 6, "z", SealedLogs.MIDNIGHT + DAY_NANOS);
+            slow.before = (_, url) -> {
+                if (url.key().contains("2026-01-02")) {
+                    slow.before = (_, _) -> {};
+                    Awaitility.await().ignoreExceptions().until(() -> dataWithTenant().size() == 2);
+                    first.finish(first.order(6));
+                }
+            };
+
+            slow.publish();
+
+            assertThat(dataWithTenant()).isEmpty();
+            assertThat(slow.batches()).containsExactly(2, 5, 6);
+        }
+    }
+
+    @Test
+    void erasureEndsWhicheverWriteItCrashesAt() throws Exception {
+        first.order(3);
+        int crashes = 0;
+        // Each attempt gets further than the last, so the crashes are spread over all steps.
+        for (int allowed = 0;; allowed++) {
+            AtomicInteger left = new AtomicInteger(allowed);
+            first.before = (operation, url) -> {
+                if (left.getAndDecrement() <= 0 || operation.equals("delete") && url.name().endsWith(".parquet")
+                        && left.get() % 2 == 0) {
+                    left.set(0);
+                    throw new IOException("crash");
+                }
+            };
+            try {
+                first.finish(first.resume());
+                break;
+            } catch (IOException e) {
+                assertThat(e).hasMessageContaining("crash");
+                assertThat(first.batches()).contains(2);
+                crashes++;
+            }
+        }
+
+        assertThat(crashes).isGreaterThan(3);
+        assertThat(dataWithTenant()).isEmpty();
+        assertThat(first.batches()).containsExactly(2);
+    }
+
+    @Test
+    void filesAreDeletedAfterACrashBetweenExpiryAndDeletion() throws Exception {
+        first.before = (operation, url) -> {
+            if (operation.equals("delete") && url.name().endsWith(".parquet")) {
+                throw new IOException("crash");
+            }
+        };
+        assertThatThrownBy(() -> first.finish(first.order(3))).hasMessage("crash");
+        assertThat(table().snapshots()).hasSize(1);
+        assertThat(dataWithTenant()).hasSize(1);
+        first.before = (_, _) -> {};
+
+        first.finish(first.resume());
+
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+    }
+
+    @Test
+    void mergeThatCommitsFirstMakesTheErasureBeginAgain() throws Exception {
+        DataFile source = lake.files(Signal.LOGS).getFirst();
+        first.before = (_, url) -> {
+            if (url.name().endsWith(".parquet")) {
+                first.before = (_, _) -> {};
+                Path merged = Files.copy(pathOf(source), pathOf(source).resolveSibling("merged.parquet"));
+                table().newRewrite().deleteFile(source).addFile(entryOf(merged)).commit();
+            }
+        };
+        Eraser.Work work = first.order(3);
+
+        assertThatThrownBy(() -> first.finish(work)).isInstanceOf(IOException.class);
+        first.finish(work);
+
+        assertThat(dataWithTenant()).isEmpty();
+        assertThat(first.batches()).containsExactly(2);
+    }
+
+    @Test
+    void uploadOfTheNodesOwnMergeIsAwaited() throws Exception {
+        Path source = pathOf(lake.files(Signal.LOGS).getFirst());
+        byte[] downloaded = Files.readAllBytes(source);
+        Eraser.Work work = first.order(3);
+        List<Optional<String>> waits = new ArrayList<>();
+        first.copiers.add(new WatchedSteps(new Stepper() {
+            @Override
+            public boolean step() {
+                Awaitility.await().pollInSameThread().atMost(Duration.ofMinutes(1))
+                        .until(() -> waits.add(work.advance()) && waits.getLast().orElse("merge").contains("merge"));
+                return false;
+            }
+
+            @Override
+            public void awaitWork(long maxNanos) {}
+        }));
+
+        first.copiers.getFirst().step();
+        Files.write(source.resolveSibling("late.parquet"), downloaded);
+        first.finish(work);
+
+        assertThat(waits.getLast()).isPresent();
+        assertThat(dataWithTenant()).isEmpty();
+    }
+
+    @Test
+    void tagWithTheRowsIsNamedAndAwaited() throws Exception {
+        table().manageSnapshots().createTag("audit", table().currentSnapshot().snapshotId()).commit();
+        Eraser.Work work = first.order(3);
+
+        assertThatThrownBy(() -> first.finish(work)).hasMessageContaining("ALTER TABLE openwit.logs DROP TAG audit");
+        assertThat(dataWithTenant()).hasSize(1);
+
+        table().manageSnapshots().removeTag("audit").commit();
+        first.finish(work);
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+    }
+
+    @Test
+    void nothingIsDeletedWhileTheLakeIsSetBack() throws Exception {
+        first.before = (_, url) -> {
+            if (url.name().endsWith(".parquet")) {
+                lake.lake.ledger().noteSetBack("restored");
+            }
+        };
+
+        assertThatThrownBy(() -> first.finish(first.order(3))).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(() -> first.finish(first.resume())).isInstanceOf(LakeSetBackException.class);
+        assertThat(dataWithTenant()).hasSize(1);
+    }
+
+    @Test
+    void fileOfAnotherEngineIsRewrittenOnceItsDeleteFilesAreApplied() throws Exception {
+        DataFile source = lake.files(Signal.LOGS).getFirst();
+        Path foreign = pathOf(source).resolveSibling("spark.parquet");
+        new SqlRowRemoval(new FileDisk(), dir).rewrite(pathOf(source), foreign, (_, _) -> false);
+        table().newRewrite().deleteFile(source).addFile(entryOf(foreign)).commit();
+        Path positions = foreign.resolveSibling("deletes.parquet");
+        try (Connection duck = DriverManager.getConnection("jdbc:duckdb:"); Statement copy = duck.createStatement()) {
+            copy.execute("copy (select 'x' as file_path, 0 as pos) to '" + positions + "' (compression zstd)");
+        }
+        DeleteFile deletes = FileMetadata.deleteFileBuilder(table().spec()).ofPositionDeletes()
+                .withPath(ObjectUrl.of(positions).toString()).withFormat(FileFormat.PARQUET)
+                .withPartition(source.partition()).withFileSizeInBytes(1).withRecordCount(1).build();
+        table().newRowDelta().addDeletes(deletes).commit();
+        Eraser.Work work = first.order(3);
+
+        assertThatThrownBy(() -> first.finish(work)).hasMessageContaining("rewrite_data_files");
+        assertThatThrownBy(() -> first.finish(work)).hasMessageContaining("rewrite_data_files");
+
+        table().newRewrite().deleteFile(deletes).commit();
+        first.finish(work);
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+        assertThat(first.batches()).containsExactly(2);
+    }
+
+    @Test
+    void unknownTenantCostsNoSnapshot() throws Exception {
+        first.finish(first.order(3));
+        first.land("n1", 4, NEIGHBOUR).publish();
+        lake.commit();
+
+        first.finish(first.order(4));
+
+        assertThat(table().snapshots()).hasSize(2);
+    }
+
+    @Test
+    void shorterRetentionOfATenantIsAppliedOnceForEachDay() throws Exception {
+        long second = SealedLogs.MIDNIGHT + DAY_NANOS;
+        first.land("n1", 4, GONE, second).land("n1", 5, NEIGHBOUR, second).land("n1", 6, "other").publish();
+        RetentionDays days = new RetentionDays(30, Map.of(ERASED, 2));
+
+        apply(false, "2026-01-03", days);
+        assertThat(first.batches()).hasSize(6);
+
+        assertThat(apply(true, "2026-01-03", days)).isEqualTo(1);
+        assertThat(first.batches()).containsExactly(2, 4, 5, 6);
+        assertThat(apply(true, "2026-01-03", days)).isZero();
+
+        // A node that was away publishes rows of the dropped day.
+        first.land("n1", 7, GONE).publish();
+        assertThat(apply(true, "2026-01-04", days)).isEqualTo(2);
+        assertThat(first.batches()).containsExactly(2, 5, 6);
+    }
+
+    @Test
+    void longerRetentionOfATenantKeepsOnlyItsRows() throws Exception {
+        first.land("n1", 4, "other").land("n1", 5, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
+        RetentionDays days = new RetentionDays(2, Map.of(ERASED, 0));
+
+        apply(true, "2026-01-03", days);
+
+        assertThat(first.batches()).containsExactly(1, 3, 5);
+    }
+
+    /// Runs a new start of the stepper to its end.
+    ///
+    /// @return the number of files that it has read
+    private long apply(boolean holdsLease, String today, RetentionDays days) {
+        double before = first.storage.telemetry.metrics().lake.filesSearched.get();
+        SteppedStore.drain(new TenantDays(
+                first.rewriter, () -> holdsLease, () -> new DroppedDays(LocalDate.parse(today), days, Map.of())));
+        assertThat(first.storage.telemetry.alarms().standing().toString()).doesNotContain("tenant-days");
+        return (long) (first.storage.telemetry.metrics().lake.filesSearched.get() - before);
+    }
+}
