@@ -92,6 +92,8 @@ final class LakeComponent {
         wiring.loops().start(COMMIT, committer);
     }
 
+    /// Starts the maintenance of the tables.
+    ///
     /// @return ends the maintenance; the caller runs it before the store is closed
     Runnable maintainWith(Store store, ErasureComponent erasure) {
         Maintenance maintenance = new Maintenance(

@@ -38,6 +38,8 @@ public final class MergeChoice {
         return weight < FULL_BYTES / 2;
     }
 
+    /// The files of the next merge.
+    ///
     /// @param files oldest first
     /// @param isQuiet whether the partition has got no file for a while
     /// @return oldest first; none if no merge is due

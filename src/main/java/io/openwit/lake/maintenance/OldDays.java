@@ -44,6 +44,8 @@ final class OldDays {
         this.claims = claims;
     }
 
+    /// Removes some files or some claims.
+    ///
     /// @return whether more is due at once
     boolean drop() throws IOException {
         LocalDate firstKept = upkeep.store().retention.dropped().firstKeptOfAny();

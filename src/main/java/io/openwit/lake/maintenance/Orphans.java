@@ -28,6 +28,8 @@ final class Orphans {
         this.signal = signal;
     }
 
+    /// Lists the objects of the table, and deletes the orphans.
+    ///
     /// @return false, because nothing is left
     boolean delete() throws IOException {
         LakeTable table = upkeep.load(signal);

@@ -72,6 +72,8 @@ final class Sweep {
         }
     }
 
+    /// Deletes what is still offered.
+    ///
     /// @return the number of all objects that the sweep has deleted
     long finish() throws IOException {
         flush();
