@@ -19,6 +19,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.parquet.FileTimes;
+import io.openwit.parquet.RowTime;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
@@ -47,10 +48,12 @@ import org.apache.iceberg.FileMetadata;
 import org.apache.iceberg.Table;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LakeQueryTest {
+    private static final String EXPLAIN = "explain select severity + 1 from logs where severity > 5";
     private static final long DAY = 86_400_000_000_000L;
     private static final Visible ACME = Visible.only(new TenantId("acme"));
 
@@ -100,8 +103,7 @@ class LakeQueryTest {
         List<String> answers = new ArrayList<>();
         for (Signal signal : Signal.values()) {
             String view = signal.label();
-            String time = List.of("event_time", "start_time", "time").get(signal == Signal.LOGS ? 0
-                    : signal == Signal.TRACES ? 1 : 2);
+            String time = signal == Signal.LOGS ? "event_time" : RowTime.of(signal).own();
             answers.add(storage.json("describe from " + view));
             answers.add(storage.json("select * from " + view + " order by all"));
             for (String condition : List.of("> '2000-01-01'", "< '1970-01-01'", "= '1970-01-01 00:00:00.000000001'")) {
@@ -213,7 +215,7 @@ class LakeQueryTest {
                 .orElseThrow();
         RunningStorage s2 = nodes.start("s2", nodes.config("s2").withFlush(Duration.ofHours(1), 787), Optional.empty());
         put(s2, new SteppedStore.Rows(1, other, SealedLogs.MIDNIGHT, 777).from("n1"));
-        String planAlone = s1.json("explain select * from logs", ACME);
+        String planAlone = s1.json(EXPLAIN, ACME);
         assertThat(s1.number(COUNT, ACME)).isZero();
         put(s2, "n1", 2);
 
@@ -226,7 +228,7 @@ class LakeQueryTest {
             // The cast fails with the text of any row of the other tenant that it gets.
             assertThat(s1.number(COUNT + " where replace(service_name, 'service-acme', '1')::int = 1", ACME))
                     .isEqualTo(ROWS);
-            assertThat(s1.json("explain select * from logs", ACME)).isEqualTo(planAlone);
+            assertThat(s1.json(EXPLAIN, ACME)).isEqualTo(planAlone);
         }
         assertThat(nodes.lake.files(Signal.LOGS)).hasSize(1);
     }
@@ -342,6 +344,19 @@ class LakeQueryTest {
         assertThat(countAndWarning(s1)).isEqualTo(ROWS + ": " + LakeSnapshot.SET_BACK);
         nodes.lake.database.close();
         assertThatThrownBy(() -> s1.number(COUNT)).hasMessageStartingWith("the lake cannot be read: Postgres at ");
+    }
+
+    @Test
+    @Tag("nightly")
+    void silentWarehouseFailsTheQueryLongBeforeItsTimeIsUp() throws Exception {
+        var _ = committedFile();
+        nodes.at(Point.DURING_SNAPSHOT, () -> Thread.sleep(Duration.ofHours(1)));
+        long began = System.nanoTime();
+
+        assertThatThrownBy(() -> s1.number(COUNT)).hasMessageEndingWith("the warehouse does not answer in time");
+
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofMinutes(1));
+        assertThat(s1.number(COUNT)).isEqualTo(ROWS);
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -81,7 +82,11 @@ public final class QueriedLake implements AutoCloseable {
     private void pass(Point point) throws Exception {
         Step step = steps.remove(point);
         if (step != null) {
-            step.run();
+            try {
+                step.run();
+            } catch (InterruptedException _) {
+                throw new InterruptedIOException("the query has given up");
+            }
         }
     }
 
