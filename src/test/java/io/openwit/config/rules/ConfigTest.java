@@ -100,6 +100,22 @@ class ConfigTest {
                         a -> assertThat(a).contains("tenants.a.max_bytes cannot apply to a lake"));
     }
 
+    @Test
+    void storageOfALakeAnnouncesAnAddressThatOthersCanUse() throws Exception {
+        String all = "lake.warehouse: file:///srv/lake\nstorage_node.flight.bind_addr: 0.0.0.0:9401\n"
+                + "security.allow_unauthenticated: true\n";
+
+        assertThat(LakeRules.advertised(read(all))).isEmpty();
+        assertThat(LakeRules.advertised(read(all + "networking.advertise_address: s1.example:7946\n")))
+                .contains(new HostPort("s1.example", 0));
+        assertThat(LakeRules.advertised(read(all + "lake.advertise_address: s1.example:19401\n")))
+                .contains(new HostPort("s1.example", 19401));
+        for (String wrong : List.of("0.0.0.0", "s1.example:port")) {
+            assertThat(mistakes(all + "lake.advertise_address: " + wrong + "\n"))
+                    .singleElement().asString().contains("lake.advertise_address must be HOST or HOST:PORT");
+        }
+    }
+
     private ReaderLimits rowLimits(String yaml) throws ConfigException {
         return GatewayLimits.of(read(yaml)).reader();
     }
