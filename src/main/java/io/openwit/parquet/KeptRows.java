@@ -28,7 +28,7 @@ final class KeptRows {
                 addValues(leaf, all, firstValue, value - firstValue);
                 part.rows++;
             }
-            if (part.rows == PART_ROWS || row == all.rows - 1 && part.rows > 0) {
+            if (part.rows == PART_ROWS || (row == all.rows - 1 && part.rows > 0)) {
                 sink.take(part);
                 clear();
             }

@@ -253,8 +253,8 @@ public enum Alarm {
             "Run `./openwit lake repair`."),
     LAKE_TENANT_DAYS_FAILED(
             "lake-tenant-days-failed",
-            "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries again"
-                    + " each minute. Their rows stay meanwhile.",
+            "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries"
+                    + " again each minute. Their rows stay meanwhile.",
             "Bring back Postgres, the bucket or the catalog, or run the statement that the alarm names."),
     LOG_SET_BACK(
             "log-set-back",

@@ -121,7 +121,8 @@ public final class ErasedRows implements RowRemoval.Choice {
     private boolean removes(BatchId id) {
         BatchId cut = freshCuts.get(id.node());
         boolean isDecidedByCut = cut != null && (id.epoch() > cut.epoch() || Run.of(id).equals(Run.of(cut)));
-        return erased.covers(tenant, id) || !isDecidedByCut && id.sequence() <= lastHad.getOrDefault(Run.of(id), -1L);
+        return erased.covers(tenant, id)
+                || (!isDecidedByCut && id.sequence() <= lastHad.getOrDefault(Run.of(id), -1L));
     }
 
     static Optional<BatchId> idOf(String batch) {

@@ -131,7 +131,7 @@ final class TableErasure {
             if (!isWithinBounds) {
                 unaffected.add(live.url());
             } else if (advice.containsKey(keyOf(live))) {
-                blocked = Optional.of(advice.get(keyOf(live)));
+                blocked = Optional.ofNullable(advice.get(keyOf(live)));
             } else if (!unaffected.contains(live.url())) {
                 planned.add(live);
             }
