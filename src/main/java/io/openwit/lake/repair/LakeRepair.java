@@ -52,6 +52,8 @@ public final class LakeRepair {
     /// @param restoreFrom the time of arrival from which the archives have those rows; empty if there are none
     public record Result(Optional<Changes> changes, long lostFiles, Optional<Instant> restoreFrom) {}
 
+    /// What a repair has changed.
+    ///
     /// @param finding what showed that the lake was set back
     /// @param registered the tables whose hinted metadata the catalog has got
     /// @param tableFiles the files of the tables, whose batches are claimed
@@ -129,10 +131,12 @@ public final class LakeRepair {
     /// time. Its name does not either, because files are merged.
     private long decideFiles(LedgerRepair repair) throws IOException {
         long kept = 0;
-        for (List<ListedFile> files; !(files = repair.undecided(MAX_LISTED)).isEmpty();) {
+        List<ListedFile> files = repair.undecided(MAX_LISTED);
+        while (!files.isEmpty()) {
             for (ListedFile file : files) {
                 kept += repair.decide(file, file.wasCommitted() ? Set.of() : namesOf(file.url())) ? 1 : 0;
             }
+            files = repair.undecided(MAX_LISTED);
         }
         return kept;
     }
