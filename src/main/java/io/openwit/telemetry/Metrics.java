@@ -377,7 +377,7 @@ public final class Metrics {
             "Memory that the plan of the process gives to each of its parts",
             new Label(
                     "part",
-                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `dedup`, `aot`"
+                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `lake`, `dedup`, `aot`"
                             + " or `tail_cache`"));
 
     public final Counter loopSeconds = counter(

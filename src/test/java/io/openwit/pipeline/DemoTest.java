@@ -61,8 +61,8 @@ class DemoTest {
         assertThat(demo.waitFor()).as(out + Files.readString(directory.resolve("demo.err"))).isZero();
         String python = out.lines().filter(line -> line.contains("StaticTable")).collect(Collectors.joining("\n"));
 
-        String interpreter =
-                Installation.ofPython("pyiceberg", Path.of("src/test/clients/lake/pyiceberg.txt")).toString();
+        Path requirements = Path.of("src/test/clients/lake/pyiceberg.txt").toAbsolutePath();
+        String interpreter = Installation.ofPython("pyiceberg", requirements).resolve("bin/python").toString();
 
         String rows = Command.of(interpreter, "-c", python).run().strip();
 

@@ -45,6 +45,8 @@ public record MemoryPlan(
     /// The embedded Postgres is a process of its own, but shares the memory of a container.
     private static final long POSTGRES_BYTES = 64 * MIB;
 
+    /// The classes, code and threads of Iceberg and of the SDK of S3. An archive in a bucket uses the SDK too.
+    private static final long LAKE_BYTES = 48 * MIB;
     private static final long LEAST_HEAP_BYTES = 256 * MIB;
     private static final long LEAST_SQL_BYTES = 192 * MIB;
     private static final long USUAL_SQL_BYTES = 512 * MIB;
@@ -82,6 +84,9 @@ public record MemoryPlan(
                 .orElse(Math.clamp(sharedBytes(config, container) / 4, LEAST_SQL_BYTES, USUAL_SQL_BYTES));
         if (hasStorage) {
             parts.put("sql", sql);
+        }
+        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ConfigKeys.ARCHIVE_URL).isPresent()) {
+            parts.put("lake", LAKE_BYTES);
         }
         // A larger heap than planned was set with -Xmx. It must not take the memory of the dedup windows.
         long raised = Math.max(0, heapBytes - plannedHeapBytes(config, container));

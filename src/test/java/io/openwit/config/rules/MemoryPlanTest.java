@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +40,19 @@ class MemoryPlanTest {
     @ValueSource(ints = {1, 2, 3, 4, 8, 64})
     void theLimitsThatAreNotWrittenFitInAnyCeiling(int gib) throws ConfigException {
         assertThat(plan(List.of("memory.max_memory_gb=" + gib))).matches(MemoryPlan::fits);
+    }
+
+    @Test
+    void onlyANodeThatUsesALakeOrABucketHasAnAllowanceForIt() throws ConfigException {
+        String lake = "lake.warehouse=/srv/lake";
+
+        assertThat(plan(List.of(lake, "memory.max_memory_gb=1"))).matches(MemoryPlan::fits)
+                .matches(plan -> plan.parts().containsKey("lake"));
+        assertThat(plan(Stream.concat(INGEST.stream(), Stream.of("archive.url=/srv/archive")).toList()))
+                .matches(MemoryPlan::fits)
+                .matches(plan -> plan.parts().containsKey("lake"));
+        assertThat(plan(Stream.concat(INGEST.stream(), Stream.of(lake)).toList()).parts()).doesNotContainKey("lake");
+        assertThat(plan(List.of()).parts()).doesNotContainKey("lake");
     }
 
     @Test
