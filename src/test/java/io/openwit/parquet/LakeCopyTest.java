@@ -150,7 +150,8 @@ class LakeCopyTest {
                     columns.add(name + "::" + column.getString(2).replace("TIMESTAMPTZ", "TIMESTAMP") + " as " + name);
                 }
             }
-            String copy = "copy (select " + columns + " from '" + local + "') to '%s' (format parquet, compression zstd)";
+            String copy =
+                    "copy (select " + columns + " from '" + local + "') to '%s' (format parquet, compression zstd)";
             statement.execute(copy.formatted(merged));
             statement.execute("set disabled_optimizers = 'statistics_propagation'");
             statement.execute(copy.formatted(converted));

@@ -45,7 +45,7 @@ public record MemoryPlan(
     /// The embedded Postgres is a process of its own, but shares the memory of a container.
     private static final long POSTGRES_BYTES = 64 * MIB;
 
-    /// The classes, code and threads of Iceberg and of the SDK of S3. An archive in a bucket uses the SDK too.
+    /// The classes and code of Iceberg and of the SDK of S3, which the archive may use too: twice what was measured.
     private static final long LAKE_BYTES = 48 * MIB;
     private static final long LEAST_HEAP_BYTES = 256 * MIB;
     private static final long LEAST_SQL_BYTES = 192 * MIB;

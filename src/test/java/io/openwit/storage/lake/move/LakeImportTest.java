@@ -311,8 +311,8 @@ class LakeImportTest {
         SteppedStore other = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("other")), clocks, 2);
         try (Store store = other.store) {
             other.land(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 3));
-            SteppedStore.drain(
-                    new Converter(store, new LakeConversion(store, lake.lake, new SecureRandom(), Runnable::run), _ -> {}));
+            LakeConversion conversion = new LakeConversion(store, lake.lake, new SecureRandom(), Runnable::run);
+            SteppedStore.drain(new Converter(store, conversion, _ -> {}));
         }
     }
 
