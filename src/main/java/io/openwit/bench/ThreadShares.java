@@ -19,7 +19,7 @@ final class ThreadShares {
         HANDOFF("handoff over Flight", "handoff", "grpc-"),
 
         /// DuckDB's own threads have the name of the process.
-        STORAGE("storage", "storage-", "java"),
+        STORAGE("storage", "storage-", "lake-", "java"),
 
         /// Deliveries of batches, and the streams that storage receives.
         VIRTUAL_THREADS("virtual threads of all parts", "ForkJoinPool-"),
