@@ -19,7 +19,7 @@ import io.openwit.lake.maintenance.Maintenance;
 import io.openwit.metastore.MetastoreConfigException;
 import io.openwit.process.CommandException;
 import io.openwit.storage.files.Store;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;

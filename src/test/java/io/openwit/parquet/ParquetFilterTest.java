@@ -8,7 +8,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -27,7 +27,7 @@ import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;

@@ -23,7 +23,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.sql.SqlRowRemoval;
+import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

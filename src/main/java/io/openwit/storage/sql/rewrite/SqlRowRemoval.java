@@ -1,4 +1,4 @@
-package io.openwit.storage.sql;
+package io.openwit.storage.sql.rewrite;
 
 import io.openwit.disk.Disk;
 import io.openwit.parquet.ParquetFooter;
