@@ -81,10 +81,10 @@ record Purge(Rewriter rewriter, Signal signal, Set<ObjectUrl> affected) {
     }
 
     /// A manifest keeps the entry of a file that has left the table, and its bounds may have the tenant's name.
-    private static void dropDeletedEntries(Table table) {
+    private void dropDeletedEntries(Table table) {
         Snapshot current = table.currentSnapshot();
         if (current != null && current.dataManifests(table.io()).stream().anyMatch(ManifestFile::hasDeletedFiles)) {
-            table.rewriteManifests().rewriteIf(ManifestFile::hasDeletedFiles).clusterBy(_ -> 0).commit();
+            rewriter.commit(table.rewriteManifests().rewriteIf(ManifestFile::hasDeletedFiles).clusterBy(_ -> 0));
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.lake.erase;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
+import io.openwit.lake.CommitName;
 import io.openwit.lake.Committer;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeTable;
@@ -38,6 +39,7 @@ import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.FileScanTask;
 import org.apache.iceberg.Metrics;
 import org.apache.iceberg.RewriteFiles;
+import org.apache.iceberg.SnapshotUpdate;
 
 /// Reads the data files of the tables, and replaces them by files without some rows. It needs no lease: of two commits
 /// that replace the same file, one fails.
@@ -129,7 +131,7 @@ public final class Rewriter {
     }
 
     /// After a failure the new files stay as orphans, because the commit may have succeeded all the same.
-    private static void commit(LakeTable table, long plannedSnapshot, Map<Live, Result> results) throws IOException {
+    private void commit(LakeTable table, long plannedSnapshot, Map<Live, Result> results) throws IOException {
         var _ = LakeTables.checked(() -> {
             RewriteFiles rewrite = table.iceberg().newRewrite().validateFromSnapshot(plannedSnapshot);
             results.forEach((live, result) -> {
@@ -138,9 +140,14 @@ public final class Rewriter {
                     by.ifPresent(rewrite::addFile);
                 }
             });
-            rewrite.commit();
+            commit(rewrite);
             return true;
         });
+    }
+
+    /// Commits under a name, so that a retry after a lost answer cannot undo later commits.
+    void commit(SnapshotUpdate<?> update) {
+        CommitName.draw(random).commit(update, () -> true);
     }
 
     private synchronized Result rewrite(LakeTable table, Live live, Choice choice, String deletion) throws IOException {
