@@ -29,6 +29,7 @@ import org.apache.iceberg.exceptions.ForbiddenException;
 import org.apache.iceberg.exceptions.NoSuchTableException;
 import org.apache.iceberg.exceptions.NotAuthorizedException;
 import org.apache.iceberg.exceptions.NotFoundException;
+import org.apache.iceberg.jdbc.UncheckedSQLException;
 import org.jspecify.annotations.Nullable;
 
 /// Loads the three tables from their catalog, and creates them at their first use. Thread-safe.
@@ -129,6 +130,8 @@ public final class LakeTables implements Closeable {
         TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
         try {
             return current.loadTable(name);
+        } catch (ObjectFiles.MetadataOutOfReachException e) {
+            throw e;
         } catch (NotFoundException e) {
             // Superseded metadata is deleted after a hundred commits.
             Optional<VersionHint> hint = VersionHint.read(objects, config.directoryOf(signal));
@@ -150,8 +153,8 @@ public final class LakeTables implements Closeable {
     }
 
     private void create(Catalog current, TableIdentifier name, Signal signal) {
+        createNamespace(current, name.namespace());
         try {
-            createNamespace(current, name.namespace());
             Schema schema = TableShape.schemaOf(signal);
             var _ = current.buildTable(name, schema)
                     .withPartitionSpec(TableShape.partitionsOf(schema))
@@ -166,8 +169,15 @@ public final class LakeTables implements Closeable {
 
     private static void createNamespace(Catalog current, Namespace namespace) {
         SupportsNamespaces namespaces = (SupportsNamespaces) current;
-        if (!namespaces.namespaceExists(namespace)) {
-            namespaces.createNamespace(namespace);
+        try {
+            if (!namespaces.namespaceExists(namespace)) {
+                namespaces.createNamespace(namespace);
+            }
+        } catch (AlreadyExistsException | UncheckedSQLException e) {
+            // Another node or thread may have been first.
+            if (!namespaces.namespaceExists(namespace)) {
+                throw e;
+            }
         }
     }
 

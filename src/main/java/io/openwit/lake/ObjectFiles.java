@@ -25,6 +25,14 @@ import org.apache.iceberg.io.SeekableInputStream;
 public final class ObjectFiles implements FileIO {
     private final ObjectStore objects;
 
+    /// The metadata of a table may exist, but cannot be read. After any exception of another class Iceberg tries twenty
+    /// more times, for up to ten minutes, and logs a stack trace each time.
+    static final class MetadataOutOfReachException extends NotFoundException {
+        MetadataOutOfReachException(IOException cause) {
+            super(cause, "%s", cause.getMessage());
+        }
+    }
+
     public ObjectFiles(ObjectStore objects) {
         this.objects = objects;
     }
@@ -102,7 +110,9 @@ public final class ObjectFiles implements FileIO {
             } catch (NoSuchFileException e) {
                 throw new NotFoundException(e, "%s is missing", location);
             } catch (IOException e) {
-                throw new UncheckedIOException(e);
+                throw location.endsWith(VersionHint.METADATA_SUFFIX)
+                        ? new MetadataOutOfReachException(e)
+                        : new UncheckedIOException(e);
             }
         }
     }

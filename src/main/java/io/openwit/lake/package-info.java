@@ -5,4 +5,7 @@
 /// ```
 ///
 /// Read [io.openwit.lake.ledger.Ledger] first, and then [io.openwit.lake.Committer].
+@NullMarked
 package io.openwit.lake;
+
+import org.jspecify.annotations.NullMarked;
