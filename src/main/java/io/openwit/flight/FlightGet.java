@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
 /// The call `DoGet`: the bytes of a `Ticket`, and a stream of `FlightData` without Arrow headers.
 public final class FlightGet {
     public static final MethodDescriptor<byte[], Piece> METHOD = MethodDescriptor.newBuilder(
-                    new FlightPut.PutResult(), new Pieces())
+            new FlightPut.PutResult(), new Pieces())
             .setType(MethodType.SERVER_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_GET.fullName())
             .build();

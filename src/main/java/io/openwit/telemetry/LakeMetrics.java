@@ -66,7 +66,8 @@ public final class LakeMetrics {
                 "openwit_lake_cache_reads_total", "files", "Files of the lake that queries have needed",
                 new Label("result", "`cached` or `downloaded`"));
         peerCalls = all.counter(
-                "openwit_lake_peer_calls_total", "calls", "Calls of queries for the landed rows of another storage node",
+                "openwit_lake_peer_calls_total", "calls",
+                "Calls of queries for the landed rows of another storage node",
                 new Label("result", "`answered`, or `silent` if the query went on without the node"));
         peerBytes = all.counter(
                 "openwit_lake_peer_bytes_total", "bytes", "Landed rows that queries have got from other storage nodes");

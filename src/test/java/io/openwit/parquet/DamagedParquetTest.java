@@ -116,7 +116,8 @@ class DamagedParquetTest {
         assertThat(footer.metadata()).containsAllEntriesOf(METADATA);
         assertThat(footer.isMergeable(ParquetSchema.of(Signal.LOGS))).isFalse();
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("2.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file), METADATA, () -> false))
+                new FileDisk(), dir.resolve("2.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file), METADATA,
+                () -> false))
                 .hasMessageContaining(file + " has other columns, or comes from another writer");
     }
 }

@@ -103,6 +103,7 @@ public class ParquetBenchmark {
     @Benchmark
     @OperationsPerInvocation(ROWS)
     public ParquetFooter merge() throws IOException {
-        return ParquetMerge.merge(new FileDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(), () -> false);
+        return ParquetMerge.merge(new FileDisk(), merged, ParquetSchema.of(signal), List.of(written), Map.of(),
+                () -> false);
     }
 }

@@ -171,7 +171,8 @@ class ParquetMergeTest {
         int[] asked = new int[1];
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file), METADATA,
+                new FileDisk(), dir.resolve("merged.parquet"), ParquetSchema.of(Signal.LOGS), List.of(file, file),
+                METADATA,
                 () -> ++asked[0] > 3))
                 .hasMessageContaining("stopped");
 

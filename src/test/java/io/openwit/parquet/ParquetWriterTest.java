@@ -24,7 +24,8 @@ class ParquetWriterTest {
         Path target = dir.resolve("2.parquet");
 
         assertThatThrownBy(() -> ParquetMerge.merge(
-                new FileDisk(), target, ParquetSchema.of(Signal.LOGS), List.of(source), WrittenRows.METADATA, () -> Files.exists(target)))
+                new FileDisk(), target, ParquetSchema.of(Signal.LOGS), List.of(source), WrittenRows.METADATA,
+                () -> Files.exists(target)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("stopped");
 

@@ -52,7 +52,8 @@ class RowGroupsTest {
 
     private Path write(String name, Signal signal, Batch... batches) throws Exception {
         Path file = dir.resolve(name);
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
+        try (ParquetWriter out =
+                new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             RowGroups groups = new RowGroups(out, () -> {});
             for (Batch batch : batches) {
                 ParquetWriter.Batch rows = WrittenRows.measured(signal, BatchId.parse("n1-5e0f93aa-3-1"), batch);

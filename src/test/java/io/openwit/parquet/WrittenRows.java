@@ -64,7 +64,8 @@ public final class WrittenRows {
     @SafeVarargs
     static Path write(Path file, Signal signal, List<Batch>... groups) throws Exception {
         int number = 0;
-        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
+        try (ParquetWriter out =
+                new ParquetWriter(new FileDisk(), file, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
             for (List<Batch> group : groups) {
                 List<ParquetWriter.Slice> slices = new ArrayList<>();
                 for (Batch batch : group) {

@@ -101,7 +101,8 @@ public final class RunningStorage implements AutoCloseable {
             Clocks clocks)
             throws IOException {
         node = StorageNode.open(
-                disk, config, lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(), telemetry,
+                disk, config, lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
+                telemetry,
                 streams, Thread.ofPlatform());
         node.openSql();
         node.start();

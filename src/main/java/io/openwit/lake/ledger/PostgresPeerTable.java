@@ -40,7 +40,7 @@ record PostgresPeerTable(PostgresLedger ledger) implements PeerTable {
         return ledger.transaction(connection -> {
             List<Peer> peers = new ArrayList<>();
             try (PreparedStatement select = connection.prepareStatement(
-                            "select node, host, port, tls, secret from openwit_lake_peers order by node");
+                    "select node, host, port, tls, secret from openwit_lake_peers order by node");
                     ResultSet row = select.executeQuery()) {
                 while (row.next()) {
                     peers.add(new Peer(new NodeId(row.getString(1)), row.getString(2), row.getInt(3),

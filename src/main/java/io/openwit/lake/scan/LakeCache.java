@@ -227,7 +227,8 @@ public final class LakeCache implements Stepper {
         if (absent.isEmpty()) {
             return true;
         }
-        long loaded = entries.values().stream().filter(each -> each.isLoaded).mapToLong(each -> each.file.bytes()).sum();
+        long loaded =
+                entries.values().stream().filter(each -> each.isLoaded).mapToLong(each -> each.file.bytes()).sum();
         long limit = Math.min(maxBytes - loaded, disk.usableBytes(directory) - reserveBytes - FREE_BYTES) + loaded;
         long more = absent.stream().mapToLong(ScanFile::bytes).sum();
         BooleanSupplier fits = () -> bytes + more <= limit && entries.size() + absent.size() <= MAX_FILES;

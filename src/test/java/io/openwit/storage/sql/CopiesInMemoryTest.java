@@ -75,7 +75,8 @@ class CopiesInMemoryTest {
         try (LandingFile file = LandingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
                 DiskFile in = new FileDisk().openForReading(file.path())) {
             LandedRows landed = encoder.rowsOf(file.path(), in);
-            encoder.write(() -> copies.create(copy), ParquetSchema.of(Signal.LOGS), landed, file.append(arrivals), (batch, cause) -> {});
+            encoder.write(() -> copies.create(copy), ParquetSchema.of(Signal.LOGS), landed, file.append(arrivals),
+                    (batch, cause) -> {});
         }
 
         assertThat(copy).isSymbolicLink();

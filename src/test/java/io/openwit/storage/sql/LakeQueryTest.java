@@ -120,7 +120,7 @@ class LakeQueryTest {
         columns.reset(new TenantId("t1"));
         columns.beginPart();
         for (long number : new long[] {0, 1, -1, Integer.MIN_VALUE, Long.MAX_VALUE - 1, Long.MAX_VALUE, -Long.MAX_VALUE,
-                Long.MIN_VALUE}) {
+            Long.MIN_VALUE}) {
             GivenRows.append(columns, valuesOf(Schemas.of(signal).getFields(), number), 1);
         }
         columns.endPart();
