@@ -105,6 +105,9 @@ public final class ObjectFiles implements FileIO {
         public SeekableInputStream newStream() {
             try {
                 byte[] bytes = objects.readAll(ObjectUrl.parse(location));
+                if (location.endsWith(".avro")) {
+                    AvroBlocks.check(location, bytes);
+                }
                 length = OptionalLong.of(bytes.length);
                 return new Downloaded(ByteBuffer.wrap(bytes));
             } catch (NoSuchFileException e) {
