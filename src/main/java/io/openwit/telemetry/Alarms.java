@@ -1,6 +1,7 @@
 package io.openwit.telemetry;
 
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.logging.Level;
@@ -85,10 +86,11 @@ public final class Alarms {
         return detail.replaceAll(BY_TENANT + "[^)]*", "");
     }
 
-    /// The details of all current alarms by name.
+    /// The details of all current alarms by name. A detail that several subjects share appears once.
     public synchronized Map<String, String> standing() {
         Map<String, String> details = new TreeMap<>();
-        standing.forEach((name, subjects) -> details.put(name, String.join("; and ", subjects.values())));
+        standing.forEach((name, subjects) ->
+                details.put(name, String.join("; and ", new LinkedHashSet<>(subjects.values()))));
         return details;
     }
 }

@@ -100,6 +100,14 @@ class MetricsTest {
     }
 
     @Test
+    void aDetailThatSeveralSubjectsShareAppearsOnce() {
+        telemetry.alarms().raise(Alarm.LAKE_SET_BACK, "logs", "the ledger lacks publish 17");
+        telemetry.alarms().raise(Alarm.LAKE_SET_BACK, "traces", "the ledger lacks publish 17");
+
+        assertThat(telemetry.alarms().standing()).containsEntry("lake-set-back", "the ledger lacks publish 17");
+    }
+
+    @Test
     void theFollowerLagHistogramCarriesABatchIdAsItsExemplar() throws IOException {
         telemetry.followed("handoff", BatchId.parse("n1-5e0f93aa-3-8192"), 0);
 
