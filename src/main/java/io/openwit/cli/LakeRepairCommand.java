@@ -37,7 +37,9 @@ final class LakeRepairCommand extends AdminCommand {
         if (page.get("restore_from") instanceof String time) {
             out.println("the tables lack rows; files whose publish is lost: " + page.get("lost_files"));
             out.println("run this for the DATA_DIR of each ingest node; no row is stored twice:");
-            out.println("  openwit archive restore DATA_DIR --from " + time + " --endpoint grpc://HOST:FLIGHT_PORT");
+            // Without --all, an endpoint gets only its own batches, and those of the others stay lost.
+            out.println("  openwit archive restore DATA_DIR --from " + time
+                    + " --endpoint grpc://HOST:FLIGHT_PORT --all");
         } else {
             out.println("no published rows are lost, so no archive must be restored");
         }

@@ -1,15 +1,19 @@
 package io.openwit.pipeline;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import io.openwit.handoff.CutProxy;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.SharedS3;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,6 +89,28 @@ class LakeRecoveryTest {
         settings.keySet().removeIf(key -> key.startsWith("lake."));
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
             assertThat(node.errors()).contains("has published rows in a lake, but lake.warehouse is not set");
+        }
+    }
+
+    @Test
+    void theRestoreThatARepairNamesSendsTheBatchesOfAllEndpoints() throws Exception {
+        byte[] page = "{\"restore_from\": \"2026-11-24T12:58:00Z\", \"lost_files\": 2}".getBytes(UTF_8);
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        HttpServer node = HttpServer.create(address, 0, "/api/lake/repair", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, page.length);
+                exchange.getResponseBody().write(page);
+            }
+        });
+        node.start();
+        try {
+            String url = "http://127.0.0.1:" + node.getAddress().getPort();
+            Ended repaired = Ended.openwit(directory, "lake", "repair", "--url", url);
+
+            assertThat(repaired.out()).as(repaired.errors())
+                    .contains("--from 2026-11-24T12:58:00Z --endpoint grpc://HOST:FLIGHT_PORT --all");
+        } finally {
+            node.stop(0);
         }
     }
 
