@@ -21,6 +21,7 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.apache.iceberg.AppendFiles;
 import org.apache.iceberg.Transaction;
+import org.apache.iceberg.exceptions.ValidationException;
 
 /// Appends published files to the tables, while this node holds the lease. Its steps run on the thread `lake-commit`.
 ///
@@ -174,7 +175,11 @@ public final class Committer implements Stepper {
                     .set(LakeTable.MARK, Long.toString(entries.getLast().number()))
                     .set(LakeTable.MARK_FILE, entries.getLast().file().url().name())
                     .commit();
-            both.commitTransaction();
+            try {
+                both.commitTransaction();
+            } catch (ValidationException e) {
+                throw new IOException("another commit has moved the mark, so this one begins again", e);
+            }
             return true;
         });
     }

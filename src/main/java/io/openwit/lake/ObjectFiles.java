@@ -19,8 +19,8 @@ import org.apache.iceberg.io.SeekableInputStream;
 
 /// Iceberg's files of metadata, in an [ObjectStore]. Thread-safe.
 ///
-/// It deletes nothing but superseded `*.metadata.json`. If the answer of Postgres is lost, Iceberg takes a successful
-/// commit for a failed one, and would delete the manifests that the table then needs.
+/// It deletes nothing but superseded `*.metadata.json`. If a successful commit is sent again, the catalog reports a
+/// conflict. Iceberg takes the commit for a failed one, and would delete the manifests that the table then needs.
 @SuppressWarnings("serial") // Only engines with several processes serialise a FileIO.
 public final class ObjectFiles implements FileIO {
     private final ObjectStore objects;
