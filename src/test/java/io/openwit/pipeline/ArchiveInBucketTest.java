@@ -54,6 +54,9 @@ class ArchiveInBucketTest {
     void theBucketGivesEveryRowOnceAfterTheDiskIsLostAndNamesItsDamage() throws Exception {
         try (FakeStorage first = new FakeStorage(0); FakeStorage second = new FakeStorage(0)) {
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + first.port());
+            // The stop must have time left for the bucket after the followers, also on a busy machine.
+            settings.put("shutdown.timeout_ms", "120000");
+            settings.put("shutdown.stall_ms", "60000");
             settings.remove("archive.url");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 send(node, 10);
@@ -61,6 +64,8 @@ class ArchiveInBucketTest {
             settings.put("archive.url", url.toString());
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 send(node, 30);
+                node.stop();
+                assertThat(node.errors()).doesNotContain("archive.url lacks batches");
             }
             new FileDisk().deleteTree(data);
 
