@@ -89,8 +89,8 @@ public final class Alarms {
     /// The details of all current alarms by name. A detail that several subjects share appears once.
     public synchronized Map<String, String> standing() {
         Map<String, String> details = new TreeMap<>();
-        standing.forEach((name, subjects) ->
-                details.put(name, String.join("; and ", new LinkedHashSet<>(subjects.values()))));
+        standing.forEach(
+                (name, subjects) -> details.put(name, String.join("; and ", new LinkedHashSet<>(subjects.values()))));
         return details;
     }
 }
