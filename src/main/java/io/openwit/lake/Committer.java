@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
@@ -156,10 +155,7 @@ public final class Committer implements Stepper {
             metrics.commits.labelValues(signal.label()).inc();
             metrics.uncommittedFiles.labelValues(signal.label()).set(0);
         }
-        VersionHint version = LakeTables.checked(table::version);
-        if (!state.hint().equals(Optional.of(version))) {
-            version.write(lake.objects(), lake.config().directoryOf(signal));
-        }
+        state.moveHint(lake);
         lake.ledger().prune(signal, entries.isEmpty() ? mark : entries.getLast().number(), KEEP_COMMITTED);
         return entries.stream().mapToLong(Entry::number).distinct().count() >= MAX_PUBLISHES;
     }

@@ -8,6 +8,7 @@ import io.openwit.parquet.ParquetSchema;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.UUID;
@@ -16,9 +17,12 @@ import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DataFiles;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.HasTableOperations;
+import org.apache.iceberg.ManifestFile;
 import org.apache.iceberg.Metrics;
 import org.apache.iceberg.PartitionData;
 import org.apache.iceberg.PartitionSpec;
+import org.apache.iceberg.Snapshot;
+import org.apache.iceberg.SnapshotParser;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.types.Types.NestedField;
 
@@ -84,6 +88,11 @@ public final class LakeTable {
 
     static long markOf(Table table) {
         return Long.parseLong(table.properties().getOrDefault(MARK, "0"));
+    }
+
+    /// A snapshot keeps the list that it has read, and a table has hundreds of snapshots. So a copy reads the list.
+    public static List<ManifestFile> manifestsOf(Table table, Snapshot snapshot) {
+        return SnapshotParser.fromJson(SnapshotParser.toJson(snapshot)).allManifests(table.io());
     }
 
     public ObjectUrl directory() {

@@ -13,7 +13,26 @@ import java.util.Optional;
 /// @param entries the files above the mark
 /// @param isPruned whether another committer has committed and pruned since the table was loaded, so that entries are
 ///     missing
-record TableState(Optional<VersionHint> hint, LakeTable table, long mark, List<Entry> entries, boolean isPruned) {
+public record TableState(
+        Optional<VersionHint> hint, LakeTable table, long mark, List<Entry> entries, boolean isPruned) {
+    /// The table as it is at this moment, for work that must not run while the lake is set back. The version hint names
+    /// it afterwards, so `lake repair` never returns to metadata whose files the caller deletes.
+    ///
+    /// @throws LakeSetBackException the catalog or the ledger was set back
+    public static LakeTable load(Lake lake, Signal signal) throws IOException {
+        TableState state = read(lake, signal, 0);
+        state.moveHint(lake);
+        return state.table;
+    }
+
+    /// Lets the version hint name the table, with any commit that was made through it.
+    void moveHint(Lake lake) throws IOException {
+        VersionHint version = LakeTables.checked(table::version);
+        if (!hint.equals(Optional.of(version))) {
+            version.write(lake.objects(), lake.config().directoryOf(table.signal()));
+        }
+    }
+
 
     /// @param maxPublishes limits the publishes whose files are listed; one more may be listed
     /// @throws LakeSetBackException the catalog or the ledger was set back

@@ -106,7 +106,7 @@ record Purge(Rewriter rewriter, Signal signal, Set<ObjectUrl> affected) {
         Set<String> locations = new HashSet<>();
         for (Snapshot snapshot : table.snapshots()) {
             locations.add(snapshot.manifestListLocation());
-            snapshot.allManifests(table.io()).forEach(manifest -> locations.add(manifest.path()));
+            LakeTable.manifestsOf(table, snapshot).forEach(manifest -> locations.add(manifest.path()));
         }
         return locations;
     }

@@ -86,7 +86,7 @@ final class OldSnapshots {
         for (Snapshot snapshot : expired) {
             upkeep.checkGoingOn();
             List<ManifestFile> manifests = new ArrayList<>();
-            unlessDeleted(() -> manifests.addAll(References.manifestsOf(table, snapshot)));
+            unlessDeleted(() -> manifests.addAll(LakeTable.manifestsOf(table, snapshot)));
             for (ManifestFile manifest : manifests) {
                 if (passed.add(manifest.path())) {
                     upkeep.checkGoingOn();

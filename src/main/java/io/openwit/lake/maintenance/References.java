@@ -1,5 +1,6 @@
 package io.openwit.lake.maintenance;
 
+import io.openwit.lake.LakeTable;
 import io.openwit.lake.ledger.Ledger.Entry;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
@@ -13,7 +14,6 @@ import org.apache.iceberg.HasTableOperations;
 import org.apache.iceberg.ManifestFile;
 import org.apache.iceberg.ManifestFiles;
 import org.apache.iceberg.Snapshot;
-import org.apache.iceberg.SnapshotParser;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.TableMetadata;
 import org.apache.iceberg.io.CloseableIterable;
@@ -44,7 +44,7 @@ final class References {
         for (Snapshot snapshot : metadata.snapshots()) {
             upkeep.checkGoingOn();
             visitor.accept(snapshot.manifestListLocation());
-            for (ManifestFile manifest : manifestsOf(table, snapshot)) {
+            for (ManifestFile manifest : LakeTable.manifestsOf(table, snapshot)) {
                 if (visited.add(manifest.path())) {
                     upkeep.checkGoingOn();
                     visitor.accept(manifest.path());
@@ -61,11 +61,6 @@ final class References {
     static void visitStatistics(TableMetadata metadata, Consumer<String> visitor) {
         metadata.statisticsFiles().forEach(file -> visitor.accept(file.path()));
         metadata.partitionStatisticsFiles().forEach(file -> visitor.accept(file.path()));
-    }
-
-    /// A snapshot keeps the list that it has read, and a table has hundreds of snapshots. So a copy reads the list.
-    static List<ManifestFile> manifestsOf(Table table, Snapshot snapshot) {
-        return SnapshotParser.fromJson(SnapshotParser.toJson(snapshot)).allManifests(table.io());
     }
 
     /// Visits the live data files or delete files of a manifest.

@@ -1,8 +1,8 @@
 package io.openwit.lake.maintenance;
 
-import io.openwit.lake.GuardedTables;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeTable;
+import io.openwit.lake.TableState;
 import io.openwit.model.Signal;
 import io.openwit.storage.files.Store;
 import io.openwit.telemetry.LakeMetrics;
@@ -16,9 +16,9 @@ import java.util.random.RandomGenerator;
 /// @param store of this node, for its retention, its temporary files and its count of deaths
 /// @param mustEnd whether the node stops, or has lost the lease
 record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
-    /// See [GuardedTables#load].
+    /// See [TableState#load].
     LakeTable load(Signal signal) throws IOException {
-        return new GuardedTables(lake).load(signal);
+        return TableState.load(lake, signal);
     }
 
     /// Lets the version hint follow a commit.
