@@ -2,14 +2,19 @@ package io.openwit.lake;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.objects.ObjectUrl;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import org.apache.avro.Schema;
 import org.apache.avro.file.DataFileWriter;
 import org.apache.avro.generic.GenericDatumWriter;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class AvroBlocksTest {
     @Test
@@ -46,6 +51,16 @@ class AvroBlocksTest {
         file[file(0).length] = 0;
 
         assertDamaged(file);
+    }
+
+    @Test
+    void icebergGetsNoDamagedFileToRead(@TempDir Path dir) throws IOException {
+        byte[] whole = file(1);
+        String location = ObjectUrl.of(Files.write(dir.resolve("list.avro"), Arrays.copyOf(whole, whole.length - 1)))
+                .toString();
+        ObjectFiles files = new ObjectFiles(TestLake.directories(dir));
+
+        assertThatThrownBy(files.newInputFile(location)::newStream).hasMessageContaining(location + " is damaged");
     }
 
     private static void assertDamaged(byte[] file) {

@@ -8,11 +8,13 @@ import io.openwit.metastore.SharedPostgres;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.objects.BucketConfig;
+import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectStores;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.SharedS3;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.telemetry.Metrics;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.net.URI;
@@ -38,10 +40,18 @@ public final class TestLake implements AutoCloseable {
     private final BucketConfig buckets;
 
     public static TestLake inDirectory(Path warehouse) throws MetastoreConfigException {
-        BucketConfig unused = new BucketConfig(
+        return new TestLake(LakeConfig.of(ObjectUrl.of(warehouse)), noBuckets(warehouse));
+    }
+
+    /// A store for `file:` URLs.
+    static ObjectStore directories(Path dir) {
+        return new ObjectStores(noBuckets(dir), new Metrics());
+    }
+
+    private static BucketConfig noBuckets(Path dir) {
+        return new BucketConfig(
                 Optional.of(URI.create("http://127.0.0.1:1")), Optional.of(SharedS3.REGION), true,
-                Optional.of(warehouse.resolve("no-keys")));
-        return new TestLake(LakeConfig.of(ObjectUrl.of(warehouse)), unused);
+                Optional.of(dir.resolve("no-keys")));
     }
 
     public static TestLake inBucket() throws IOException, InterruptedException, MetastoreConfigException {

@@ -21,13 +21,21 @@ public final class LakeErasure {
     /// [#advance] begins no further step after this time, so that the other places and tenants get their turns.
     private static final Duration MAX_TURN = Duration.ofSeconds(2);
 
+    /// The objects of one table that wait in memory to be read. The next plan or listing finds the others.
+    private static final int MAX_QUEUED = 2_000;
+
     private final Parts parts;
     private final List<TableErasure> tables;
 
     /// What all erasures of a node share. Thread-safe.
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
-    public record Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers) {
+    /// @param maxQueued see [#MAX_QUEUED]
+    public record Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers, int maxQueued) {
+        public Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers) {
+            this(rewriter, ledger, copiers, MAX_QUEUED);
+        }
+
         /// The files that may have rows of the tenant, in words; empty if there are none. Reads no data file.
         public Optional<String> describe(TenantId tenant) throws IOException {
             LongSummaryStatistics files = new LongSummaryStatistics();

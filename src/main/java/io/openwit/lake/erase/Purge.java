@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.iceberg.ExpireSnapshots;
 import org.apache.iceberg.FileScanTask;
 import org.apache.iceberg.ManifestFile;
@@ -24,7 +23,7 @@ import org.apache.iceberg.io.CloseableIterable;
 /// and the earlier snapshots. The objects go last, so that a [TableErasure] finds them again after a crash.
 ///
 /// @param affected none of them can join the table any more
-record Purge(Rewriter rewriter, Signal signal, Set<ObjectUrl> affected) {
+record Purge(Rewriter rewriter, Signal signal, UrlSet affected) {
     void run() throws IOException {
         LakeTable table = rewriter.current(signal);
         Table iceberg = table.iceberg();
@@ -43,10 +42,15 @@ record Purge(Rewriter rewriter, Signal signal, Set<ObjectUrl> affected) {
             }
         }
         unneeded.removeAll(manifestsOf(expired.iceberg()));
-        for (ObjectUrl url : Stream.concat(unneeded.stream().map(ObjectUrl::parse), affected.stream()).toList()) {
-            if (table.directory().contains(url)) {
-                rewriter.lake.objects().delete(url);
-            }
+        for (String manifest : unneeded) {
+            delete(table, ObjectUrl.parse(manifest));
+        }
+        affected.visit(url -> delete(table, url));
+    }
+
+    private void delete(LakeTable table, ObjectUrl url) throws IOException {
+        if (table.directory().contains(url)) {
+            rewriter.lake.objects().delete(url);
         }
     }
 

@@ -12,8 +12,10 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectStore.Listed;
 import io.openwit.objects.ObjectUrl;
+import io.openwit.storage.files.Layout;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -32,7 +34,7 @@ import org.apache.iceberg.DataFile;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.Snapshot;
 
-/// One erasure in one table. It keeps nothing on disk, so after a crash a new object finds what is left.
+/// One erasure in one table. It keeps nothing durable, so after a crash a new object finds what is left.
 ///
 /// 1. It commits what is published, and replaces each file of the table that has erased rows.
 /// 2. It lists the objects that may be of the tenant's bucket, and searches those that it has not seen yet: sources of
@@ -41,7 +43,8 @@ import org.apache.iceberg.Snapshot;
 ///    an upload is barred, and the result of a merge lacks its sources.
 /// 4. The [Purge] expires the snapshots and deletes these objects.
 ///
-/// It remembers the name of each object in the tenant's bucket. Owned by one thread.
+/// The names of the objects that it has seen are in temporary files. A plan or a listing takes at most
+/// [LakeErasure.Parts#maxQueued] objects into memory, and is made again when they have been read. Owned by one thread.
 final class TableErasure {
     private static final Pattern BUCKET = Pattern.compile("/tenant_bucket=([0-9]{1,9})/");
     private static final Pattern DAY = Pattern.compile("/batch_day=([0-9]{4}-[0-9]{2}-[0-9]{2})/");
@@ -64,22 +67,26 @@ final class TableErasure {
     private final List<WatchedSteps> copiers;
     private final Signal signal;
     private final ErasedRows rows;
+    private final int maxQueued;
 
-    private final Set<ObjectUrl> unaffected = new HashSet<>();
-    private final Set<ObjectUrl> affected = new HashSet<>();
+    private final UrlSet unaffected;
+    private final UrlSet affected;
     private final Queue<Live> planned = new ArrayDeque<>();
     private final Queue<Listed> listed = new ArrayDeque<>();
 
     /// The advice for each file that needs the operator, so that it is not read again while nothing has changed.
+    /// These files take the places of [#planned] ones.
     private final Map<String, String> advice = new HashMap<>();
 
     private List<BooleanSupplier> copying = List.of();
     private Step step = Step.PLAN;
     private long plannedSnapshot;
-    private Optional<String> blocked = Optional.empty();
 
     /// Whether the objects have been searched since the table last had erased rows.
     private boolean isSearched;
+
+    /// Whether the last plan or listing has found more objects than its queue takes.
+    private boolean hasMore;
 
     TableErasure(LakeErasure.Parts parts, Signal signal, ErasedRows rows) {
         rewriter = parts.rewriter();
@@ -87,6 +94,17 @@ final class TableErasure {
         copiers = parts.copiers();
         this.signal = signal;
         this.rows = rows;
+        maxQueued = parts.maxQueued();
+        unaffected = newSet("unaffected");
+        affected = newSet("affected");
+    }
+
+    /// A later erasure of the tenant replaces the files of one that it has superseded.
+    private UrlSet newSet(String kind) {
+        Layout layout = rewriter.store.layout;
+        // In a directory, because an erasure waits for the files that lie directly in the temporary one.
+        Path directory = layout.temporary().resolve("lake-erase");
+        return new UrlSet(layout.disk(), directory.resolve(rows.tenant() + "-" + signal.label() + "." + kind));
     }
 
     boolean isDone() {
@@ -97,7 +115,7 @@ final class TableErasure {
         return step == Step.AWAIT
                 ? "a merge of this node, which may still have its rows, must end"
                 : "the table " + signal.label() + " of the lake is being erased; files to read: "
-                        + (planned.size() + listed.size());
+                        + (hasMore ? "more than " : "") + (planned.size() + listed.size());
     }
 
     /// Does a bounded amount of work.
@@ -107,7 +125,24 @@ final class TableErasure {
     boolean step() throws IOException {
         Step present = step;
         step = Step.PLAN;
-        step = LakeTables.checked(() -> switch (present) {
+        if (unaffected.hasFailed() || affected.hasFailed()) {
+            forget();
+            present = Step.PLAN;
+        }
+        try (unaffected; affected) {
+            step = take(present);
+        }
+        return step != Step.DONE && (step != Step.AWAIT || present != Step.AWAIT);
+    }
+
+    private void forget() throws IOException {
+        isSearched = false;
+        unaffected.clear();
+        affected.clear();
+    }
+
+    private Step take(Step present) throws IOException {
+        return LakeTables.checked(() -> switch (present) {
             case PLAN -> plan();
             case REWRITE -> rewrite();
             case AWAIT -> copying.stream().allMatch(BooleanSupplier::getAsBoolean) ? Step.LIST : Step.AWAIT;
@@ -116,27 +151,36 @@ final class TableErasure {
             case PURGE -> purge();
             case DONE -> Step.DONE;
         });
-        return step != Step.DONE && (step != Step.AWAIT || present != Step.AWAIT);
     }
 
     private Step plan() throws IOException {
         LakeTable table = rewriter.current(signal);
         planned.clear();
         listed.clear();
-        blocked = Optional.empty();
+        hasMore = false;
         Snapshot snapshot = table.iceberg().currentSnapshot();
         plannedSnapshot = snapshot == null ? 0 : snapshot.snapshotId();
+        Set<String> stillBlocked = new HashSet<>();
         TenantFiles.visit(table, rows.tenant(), (task, isWithinBounds) -> {
             Live live = Live.of(task);
             if (!isWithinBounds) {
                 unaffected.add(live.url());
             } else if (advice.containsKey(keyOf(live))) {
-                blocked = Optional.ofNullable(advice.get(keyOf(live)));
+                stillBlocked.add(keyOf(live));
             } else if (!unaffected.contains(live.url())) {
-                planned.add(live);
+                offer(planned, live);
             }
         });
+        advice.keySet().retainAll(stillBlocked);
         return Step.REWRITE;
+    }
+
+    private <T> void offer(Queue<T> queue, T object) {
+        if (queue.size() + advice.size() < maxQueued) {
+            queue.add(object);
+        } else {
+            hasMore = true;
+        }
     }
 
     private static String keyOf(Live live) {
@@ -145,8 +189,11 @@ final class TableErasure {
 
     private Step rewrite() throws IOException {
         if (planned.isEmpty()) {
-            if (blocked.isPresent()) {
-                throw new IOException(blocked.get());
+            if (!advice.isEmpty()) {
+                throw new IOException(advice.values().iterator().next());
+            }
+            if (hasMore) {
+                return Step.PLAN;
             }
             copying = copiers.stream().map(WatchedSteps::endOfStep).toList();
             return isSearched ? Step.PURGE : Step.AWAIT;
@@ -157,25 +204,31 @@ final class TableErasure {
         Map<Live, Result> results = rewriter.replaceSome(
                 rewriter.current(signal), plannedSnapshot, planned, _ -> rows,
                 "tenant = '" + rows.tenant() + "'");
-        results.forEach((live, result) -> {
-            switch (result) {
-                case Result.Unaffected _ -> unaffected.add(live.url());
-                case Result.Blocked(String action) -> {
-                    affected.add(live.url());
-                    advice.put(keyOf(live), action);
-                    blocked = Optional.of(action);
-                }
-                case Result.Replaced(Optional<DataFile> by) -> {
-                    affected.add(live.url());
-                    by.ifPresent(file -> unaffected.add(ObjectUrl.parse(file.location())));
-                }
-            }
-        });
+        for (Map.Entry<Live, Result> each : results.entrySet()) {
+            note(each.getKey(), each.getValue());
+        }
         isSearched = wasSearched && results.values().stream().allMatch(Result.Unaffected.class::isInstance);
         return Step.REWRITE;
     }
 
+    private void note(Live live, Result result) throws IOException {
+        switch (result) {
+            case Result.Unaffected _ -> unaffected.add(live.url());
+            case Result.Blocked(String action) -> {
+                affected.add(live.url());
+                advice.put(keyOf(live), action);
+            }
+            case Result.Replaced(Optional<DataFile> by) -> {
+                affected.add(live.url());
+                if (by.isPresent()) {
+                    unaffected.add(ObjectUrl.parse(by.get().location()));
+                }
+            }
+        }
+    }
+
     private Step list() throws IOException {
+        hasMore = false;
         ObjectUrl directory = rewriter.lake.tables().recent(signal).directory();
         ObjectUrl metadata = directory.resolve("metadata");
         int bucket = TableShape.bucketOf(rows.tenant());
@@ -184,7 +237,7 @@ final class TableErasure {
             Matcher ofBucket = BUCKET.matcher(url.key()).region(directory.key().length(), url.key().length());
             if (!metadata.contains(url) && (!ofBucket.find() || Integer.parseInt(ofBucket.group(1)) == bucket)
                     && !unaffected.contains(url) && !affected.contains(url)) {
-                listed.add(object);
+                offer(listed, object);
             }
         });
         return Step.SEARCH;
@@ -192,8 +245,8 @@ final class TableErasure {
 
     private Step search() throws IOException {
         if (listed.isEmpty()) {
-            isSearched = true;
-            return Step.PLAN;
+            isSearched = !hasMore;
+            return hasMore ? Step.LIST : Step.PLAN;
         }
         isSearched = false;
         Listed object = listed.remove();
@@ -246,6 +299,7 @@ final class TableErasure {
         if (!affected.isEmpty()) {
             new Purge(rewriter, signal, affected).run();
         }
+        forget();
         return Step.DONE;
     }
 }

@@ -18,7 +18,7 @@ final class TenantFiles {
 
     interface Visitor {
         /// @param isWithinBounds false if the bounds of the file show that it has no row of the tenant
-        void visit(FileScanTask task, boolean isWithinBounds);
+        void visit(FileScanTask task, boolean isWithinBounds) throws IOException;
     }
 
     /// Visits the files of the current snapshot.
@@ -31,7 +31,9 @@ final class TenantFiles {
                         TableShape.bucketOf(tenant)))
                 .includeColumnStats(List.of(TableColumn.TENANT));
         try (CloseableIterable<FileScanTask> tasks = scan.planFiles()) {
-            tasks.forEach(task -> visitor.visit(task, bounds.eval(task.file())));
+            for (FileScanTask task : tasks) {
+                visitor.visit(task, bounds.eval(task.file()));
+            }
         }
     }
 }

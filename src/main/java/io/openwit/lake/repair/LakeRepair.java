@@ -81,7 +81,7 @@ public final class LakeRepair {
             if (repaired.isEmpty()) {
                 return new Result(changes, 0, Optional.empty());
             }
-            LostPublishes lost = new LostPublishes(lake, repaired.get());
+            LostPublishes lost = new LostPublishes(lake, repaired.get(), LostPublishes.MAX_KNOWN);
             for (Signal signal : Signal.values()) {
                 lost.search(signal);
             }

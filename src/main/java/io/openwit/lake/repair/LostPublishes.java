@@ -17,11 +17,14 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.apache.iceberg.ManifestContent;
 import org.apache.iceberg.ManifestFile;
 import org.apache.iceberg.ManifestFiles;
 import org.apache.iceberg.Snapshot;
@@ -42,42 +45,66 @@ final class LostPublishes {
     /// The names of one question to the ledger.
     private static final int MAX_NAMES = 20_000;
 
+    /// The hashes of known files that are in memory, about 16 MB. Each further share costs another listing.
+    static final int MAX_KNOWN = 250_000;
+
     private final Lake lake;
     private final Instant before;
+    private final int maxKnown;
     private long files;
     private Instant oldest = Instant.MAX;
 
     /// @param before newer files are those of publishes in flight
-    LostPublishes(Lake lake, Instant before) {
+    /// @param maxKnown see [#MAX_KNOWN]
+    LostPublishes(Lake lake, Instant before, int maxKnown) {
         this.lake = lake;
         this.before = before;
+        this.maxKnown = maxKnown;
     }
 
     void search(Signal signal) throws IOException {
+        long last = searchFrom(signal, Long.MIN_VALUE);
+        while (last < Long.MAX_VALUE) {
+            last = searchFrom(signal, last + 1);
+        }
+    }
+
+    /// Searches the objects whose names have hashes in a range.
+    ///
+    /// @return the last hash of the range
+    private long searchFrom(Signal signal, long first) throws IOException {
         LakeTable table = lake.tables().load(signal);
-        Set<Long> known = LakeTables.checked(() -> filesOfAllSnapshots(table.iceberg()));
+        NavigableSet<Long> known = LakeTables.checked(() -> filesOfAllSnapshots(table.iceberg(), first));
+        long last = known.size() < maxKnown ? Long.MAX_VALUE : known.last();
         lake.objects().list(table.directory().resolve("data"), object -> {
-            if (object.url().name().endsWith(ParquetFile.SUFFIX) && object.modified().isBefore(before)
-                    && !known.contains(hashOf(object.url().name()))) {
+            long hash = hashOf(object.url().name());
+            if (hash >= first && hash <= last && !known.contains(hash)
+                    && object.url().name().endsWith(ParquetFile.SUFFIX) && object.modified().isBefore(before)) {
                 look(object);
             }
         });
+        return last;
     }
 
-    /// Hashes, so that a million files take 50 MB.
-    private static Set<Long> filesOfAllSnapshots(Table table) throws IOException {
+    /// The lowest hashes from `first` on.
+    private NavigableSet<Long> filesOfAllSnapshots(Table table, long first) throws IOException {
         Set<Long> manifests = new HashSet<>();
-        Set<Long> files = new HashSet<>();
+        NavigableSet<Long> hashes = new TreeSet<>();
         for (Snapshot snapshot : table.snapshots()) {
-            for (ManifestFile manifest : snapshot.dataManifests(table.io())) {
-                if (manifests.add(hashOf(manifest.path()))) {
+            for (ManifestFile manifest : LakeTable.manifestsOf(table, snapshot)) {
+                if (manifest.content() == ManifestContent.DATA && manifests.add(hashOf(manifest.path()))) {
                     try (var paths = ManifestFiles.readPaths(manifest, table.io(), table.specs())) {
-                        paths.forEach(path -> files.add(hashOf(path.substring(path.lastIndexOf('/') + 1))));
+                        for (String path : paths) {
+                            long hash = hashOf(path.substring(path.lastIndexOf('/') + 1));
+                            if (hash >= first && hashes.add(hash) && hashes.size() > maxKnown) {
+                                hashes.removeLast();
+                            }
+                        }
                     }
                 }
             }
         }
-        return files;
+        return hashes;
     }
 
     private static long hashOf(String name) {

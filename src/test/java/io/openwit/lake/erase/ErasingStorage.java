@@ -9,6 +9,7 @@ import io.openwit.erase.Erasures;
 import io.openwit.erase.LakeEraser;
 import io.openwit.lake.Committer;
 import io.openwit.lake.Lake;
+import io.openwit.lake.LakeTables;
 import io.openwit.lake.TableShape;
 import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.ErasingLedger;
@@ -30,7 +31,9 @@ import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -42,6 +45,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.apache.iceberg.BaseTable;
+import org.apache.iceberg.Table;
+import org.apache.iceberg.TableOperations;
+import org.apache.iceberg.catalog.Catalog;
+import org.apache.iceberg.catalog.TableIdentifier;
+import org.junit.jupiter.api.function.Executable;
 
 /// A storage node of a lake with its erasures. The test takes their steps, and those of the converter.
 final class ErasingStorage implements AutoCloseable {
@@ -53,15 +62,21 @@ final class ErasingStorage implements AutoCloseable {
             .findFirst()
             .orElseThrow();
 
+    static final int MAX_QUEUED = 3;
+
     final RunningStorage storage;
     final Rewriter rewriter;
+    final LakeErasure.Parts parts;
     final LakeEraser eraser;
     final List<WatchedSteps> copiers = new ArrayList<>();
 
     /// Runs before each put and delete of this node.
     volatile Hook before = (_, _) -> {};
 
-    private final Erasures erasures;
+    /// Runs after each commit of an erasure to the catalog.
+    volatile Executable afterCommit = () -> {};
+
+    final Erasures erasures;
     private final Lake lake;
 
     interface Hook {
@@ -76,27 +91,53 @@ final class ErasingStorage implements AutoCloseable {
                 RunningStorage.CLOCKS).keep();
         Store store = storage.node.store();
         rewriter = new Rewriter(
-                lake, new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry), store,
-                new SqlRowRemoval(new FileDisk(), store.layout.temporary()), new SecureRandom());
+                withHookedCommits(), new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
+                store, new SqlRowRemoval(new FileDisk(), store.layout.temporary()), new SecureRandom());
         erasures = new Erasures(
                 new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
         storage.node.obey(erasures);
         ErasingLedger ledger = new PostgresErasingLedger(new PostgresLedger(test.database, test.config.toString()));
-        eraser = new LakeEraser(storage.node, new LakeErasure.Parts(rewriter, ledger, copiers), erasures);
+        parts = new LakeErasure.Parts(rewriter, ledger, copiers, MAX_QUEUED);
+        eraser = new LakeEraser(storage.node, parts, erasures);
     }
 
     private ObjectStore hooked(ObjectStore real) {
-        return (ObjectStore) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, (_, method, arguments) -> {
-                    if (method.getName().matches("put|delete")) {
-                        before.run(method.getName(), (ObjectUrl) arguments[0]);
-                    }
-                    try {
-                        return method.invoke(real, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        return proxy(ObjectStore.class, (_, method, arguments) -> {
+            if (method.getName().matches("put|delete")) {
+                before.run(method.getName(), (ObjectUrl) arguments[0]);
+            }
+            return invoke(real, method, arguments);
+        });
+    }
+
+    private Lake withHookedCommits() {
+        Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> hooked(((TableIdentifier) arguments[0]).name()));
+        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), new LakeTables(
+                lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
+                RunningStorage.CLOCKS));
+    }
+
+    private Table hooked(String table) throws IOException {
+        TableOperations real = ((BaseTable) lake.tables().load(Signal.ofLabel(table)).iceberg()).operations();
+        return new BaseTable(proxy(TableOperations.class, (_, method, arguments) -> {
+            Object result = invoke(real, method, arguments);
+            if (method.getName().equals("commit")) {
+                afterCommit.execute();
+            }
+            return result;
+        }), table, _ -> {});
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private static Object invoke(Object real, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(real, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
     }
 
     /// Lands a batch of two rows with the bodies `NUMBER-0` and `NUMBER-1`.

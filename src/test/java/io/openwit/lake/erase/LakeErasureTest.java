@@ -4,6 +4,7 @@ import static io.openwit.lake.erase.ErasingStorage.ERASED;
 import static io.openwit.lake.erase.ErasingStorage.NEIGHBOUR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.openwit.disk.FileDisk;
 import io.openwit.erase.Eraser;
@@ -32,6 +33,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,16 +43,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.avro.file.DataFileStream;
 import org.apache.avro.generic.GenericDatumReader;
+import org.apache.iceberg.AppendFiles;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DeleteFile;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.FileMetadata;
 import org.apache.iceberg.Table;
+import org.apache.iceberg.exceptions.CommitFailedException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LakeErasureTest {
     private static final String GONE = ERASED.value();
@@ -137,6 +143,85 @@ class LakeErasureTest {
                 new LakePartition(Signal.LOGS, LandedBatch.dayOf(SealedLogs.MIDNIGHT), TableShape.bucketOf(ERASED));
         return lake.lake.tables().load(Signal.LOGS)
                 .entryOf(LakeFile.of(partition, ObjectUrl.of(file), ParquetFooter.read(new FileDisk(), file)));
+    }
+
+    @Test
+    void tenTimesMoreFilesAndOrphansThanTheQueueTakesAreErased() throws Exception {
+        Path source = pathOf(lake.files(Signal.LOGS).getFirst());
+        AppendFiles append = table().newAppend();
+        for (int copy = 0; copy < 10 * ErasingStorage.MAX_QUEUED; copy++) {
+            append.appendFile(entryOf(Files.copy(source, source.resolveSibling("live" + copy + ".parquet"))));
+            Files.copy(source, source.resolveSibling("orphan" + copy + ".parquet"));
+        }
+        append.commit();
+        TableErasure erasure = erasureOfLogs();
+        double before = first.storage.telemetry.metrics().lake.filesSearched.get();
+
+        while (erasure.step()) {
+            String queued = erasure.progress().replaceAll("[^0-9]", "");
+            assertThat(Integer.parseInt("0" + queued)).isLessThanOrEqualTo(ErasingStorage.MAX_QUEUED);
+        }
+
+        assertThat(erasure.isDone()).isTrue();
+        assertThat(dataWithTenant()).isEmpty();
+        assertThat(lake.rows(Signal.LOGS)).isEqualTo(2 * (1 + 10 * ErasingStorage.MAX_QUEUED));
+        assertThat(first.storage.telemetry.metrics().lake.filesSearched.get() - before)
+                .as("each object is read once").isEqualTo(1 + 20 * ErasingStorage.MAX_QUEUED);
+        assertThat(RunningStorage.files(dir.resolve("s1/tmp"), "affected")).isEmpty();
+    }
+
+    @Test
+    void erasureThatLosesItsTemporaryFilesBeginsAgain() throws Exception {
+        TableErasure erasure = erasureOfLogs();
+        while (RunningStorage.files(dir.resolve("s1/tmp"), ".affected").isEmpty()) {
+            assertThat(erasure.step()).isTrue();
+        }
+        Files.write(RunningStorage.files(dir.resolve("s1/tmp"), ".affected").getFirst(), new byte[0]);
+
+        assertThatThrownBy(() -> finish(erasure)).hasMessageContaining("is damaged");
+        finish(erasure);
+
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+        assertThat(first.batches()).containsExactly(2);
+    }
+
+    private TableErasure erasureOfLogs() throws IOException {
+        first.order(3);
+        ErasedRows.Cuts order = new ErasedRows.Cuts(ERASED, Instant.EPOCH, List.of());
+        return new TableErasure(first.parts, Signal.LOGS,
+                ErasedRows.open(order, first.erasures, first.storage.node.store(), first.parts.ledger()));
+    }
+
+    private static void finish(TableErasure erasure) throws IOException {
+        while (!erasure.isDone()) {
+            erasure.step();
+        }
+    }
+
+    /// The first commit replaces the file, and the second one rewrites the manifests.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void commitThatIsSentTwiceDoesNotUndoALaterOne(int repeated) throws Exception {
+        // This file keeps the manifest of the replaced one in the table.
+        first.land("n1", 4, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
+        lake.commit();
+        table().rewriteManifests().clusterBy(_ -> 0).commit();
+        AtomicInteger commits = new AtomicInteger();
+        first.afterCommit = () -> {
+            if (commits.incrementAndGet() == repeated) {
+                first.land("n1", 5, "other").publish();
+                lake.commit();
+                throw new CommitFailedException("the catalog has got the commit a second time");
+            }
+        };
+        Eraser.Work work = first.order(4);
+
+        Throwable failure = catchThrowable(() -> first.finish(work));
+        first.finish(work);
+
+        assertThat(first.batches()).containsExactly(2, 4, 5);
+        assertThat(dataWithTenant()).isEmpty();
+        assertThat(failure).hasMessageContaining("ValidationException");
     }
 
     @Test

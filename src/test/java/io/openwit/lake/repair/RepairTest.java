@@ -98,6 +98,26 @@ class RepairTest {
     }
 
     @Test
+    void lostPublishesAreCountedOnceAmongTenTimesMoreFilesThanTheSearchHolds() throws Exception {
+        for (int batch = 0; batch < 20; batch++) {
+            publish(first, batch);
+        }
+        lake.commit();
+        // Without claims, a file of the table that the search overlooks counts as lost too.
+        lake.database.changeAndAsk(
+                connection -> connection.createStatement().execute("delete from openwit_lake_claims"));
+        Path known = RunningStorage.files(dir.resolve("lake"), ".parquet").getFirst();
+        for (int copy = 0; copy < 30; copy++) {
+            Files.copy(known, known.resolveSibling("lost" + copy + ".parquet"));
+        }
+        LostPublishes lost = new LostPublishes(lake.lake, Instant.MAX, 2);
+
+        lost.search(Signal.LOGS);
+
+        assertThat(lost.files()).isEqualTo(30);
+    }
+
+    @Test
     void filesThatOnlyTheRestoredLedgerListsAreCommitted() throws Exception {
         publish(first, 1);
         lake.commit();
