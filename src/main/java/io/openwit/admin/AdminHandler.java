@@ -152,7 +152,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             case CONSOLE_FILE -> ConsoleFiles.serve(entry.idIn(path), response, callback);
             case FLOW, FLOW_HISTORY, FLOW_NODES, TENANTS, TAIL, LETTER_GROUPS, LETTER_EXAMPLE, RULES, TRY_RULES ->
                 console(entry, request, response, callback);
-            case LAKE_REPAIR -> console(entry, request, response, callback);
+            case LAKE_REPAIR -> orderRepair(request, response, callback);
             case METRICS -> metrics(request, response, callback);
             case LIVE -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
             case READY -> ready(request, response, callback);
@@ -171,21 +171,30 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     }
 
     private void console(AdminPath path, Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            ConsolePaths.serve(api.console().apply(path), viewer.get(), request, body(request), response, callback);
-        }
+        serve(api.console().apply(path), request, response, callback);
     }
 
     private void orderImport(Request request, Response response, Callback callback) throws IOException {
+        serve(api.console().apply(AdminPath.LAKE_IMPORT).map(page -> question -> {
+            Map<String, @Nullable Object> fields = page.answer(question);
+            telemetry.audit().importOrdered(addressOf(request));
+            return fields;
+        }), request, response, callback);
+    }
+
+    /// The audit event comes first, because a repair that fails halfway has had an effect too.
+    private void orderRepair(Request request, Response response, Callback callback) throws IOException {
+        serve(api.console().apply(AdminPath.LAKE_REPAIR).map(page -> question -> {
+            telemetry.audit().repairOrdered(addressOf(request));
+            return page.answer(question);
+        }), request, response, callback);
+    }
+
+    private void serve(Optional<ConsolePage> page, Request request, Response response, Callback callback)
+            throws IOException {
         Optional<Viewer> viewer = viewer(request, response, callback);
         if (viewer.isPresent()) {
-            Optional<ConsolePage> audited = api.console().apply(AdminPath.LAKE_IMPORT).map(page -> question -> {
-                Map<String, @Nullable Object> fields = page.answer(question);
-                telemetry.audit().importOrdered(addressOf(request));
-                return fields;
-            });
-            ConsolePaths.serve(audited, viewer.get(), request, body(request), response, callback);
+            ConsolePaths.serve(page, viewer.get(), request, body(request), response, callback);
         }
     }
 

@@ -34,11 +34,12 @@ public final class Audit {
     private static final String DRAIN_ORDERED = "drain_ordered";
     private static final String UNDRAIN_ORDERED = "undrain_ordered";
     private static final String IMPORT_ORDERED = "lake_import_ordered";
+    private static final String REPAIR_ORDERED = "lake_repair_ordered";
     private static final String ERASURE_ORDERED = "erasure_ordered";
     private static final String ERASURE_FINISHED = "erasure_finished";
     private static final List<String> EVENTS = List.of(
             ACCESS_REFUSED, HANDSHAKE_REFUSED, QUOTA_REACHED, FILE_RELOADED, FILE_REFUSED, DRAIN_ORDERED,
-            UNDRAIN_ORDERED, IMPORT_ORDERED, ERASURE_ORDERED, ERASURE_FINISHED);
+            UNDRAIN_ORDERED, IMPORT_ORDERED, REPAIR_ORDERED, ERASURE_ORDERED, ERASURE_FINISHED);
 
     private static final String BEFORE_EVENT = ",\"event\":\"";
 
@@ -103,6 +104,11 @@ public final class Audit {
     /// An operator has ordered this node to move its Parquet files into the lake.
     public void importOrdered(String client) {
         add(MAX_WAITING, IMPORT_ORDERED, "client", address(client));
+    }
+
+    /// An operator has ordered this node to repair the lake.
+    public void repairOrdered(String client) {
+        add(MAX_WAITING, REPAIR_ORDERED, "client", address(client));
     }
 
     /// An operator has ordered the erasure of a tenant, or this node has finished it.

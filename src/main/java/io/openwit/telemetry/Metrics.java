@@ -393,8 +393,8 @@ public final class Metrics {
             "Events of the audit file",
             new Label("event",
                     "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded`, `file_refused`,"
-                            + " `drain_ordered`, `undrain_ordered`, `lake_import_ordered`, `erasure_ordered` or"
-                            + " `erasure_finished`"));
+                            + " `drain_ordered`, `undrain_ordered`, `lake_import_ordered`, `lake_repair_ordered`,"
+                            + " `erasure_ordered` or `erasure_finished`"));
     public final Counter auditDropped = counter(
             "openwit_audit_dropped_total", "events",
             "Events without a line of their own in the audit file, because of a flood");

@@ -85,6 +85,8 @@ class LakeRecoveryTest {
             awaitNoAlarm(node, "lake-");
             assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(35);
         }
+        assertThat(backup.resolve("audit.jsonl")).content()
+                .containsOnlyOnce("\"event\":\"lake_repair_ordered\",\"client\":\"127.0.0.1:");
 
         settings.keySet().removeIf(key -> key.startsWith("lake."));
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
