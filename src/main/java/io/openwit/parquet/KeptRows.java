@@ -2,6 +2,7 @@ package io.openwit.parquet;
 
 import io.openwit.columnar.bytes.Bytes;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.BitSet;
 
 /// Passes on the values of a column without those of some rows. It reuses its memory. Not thread-safe.
@@ -9,34 +10,59 @@ final class KeptRows {
     /// A page of the writer ends only between two parts.
     private static final int PART_ROWS = 10_000;
 
-    private final LeafValues part = new LeafValues();
+    private final LeafValues part;
+    private final int partRows;
+
+    KeptRows() {
+        this(new LeafValues(), PART_ROWS);
+    }
+
+    private KeptRows(LeafValues part, int partRows) {
+        this.part = part;
+        this.partRows = partRows;
+    }
+
+    /// Removes the rows in place. The column keeps all texts.
+    static void remove(Leaf leaf, LeafValues all, BitSet removed) throws IOException {
+        new KeptRows(all, Integer.MAX_VALUE).copy(leaf, all, removed, _ -> {});
+    }
 
     /// The parts share all texts with the source, but their values refer only to those of the rows that stay.
     void pass(Leaf leaf, LeafValues all, BitSet removed, RowSource.Sink sink) throws IOException {
+        copy(leaf, all, removed, sink);
+        if (part.rows > 0) {
+            sink.take(part);
+        }
+    }
+
+    /// Leaves the last rows in [#part], which may be `all` itself.
+    private void copy(Leaf leaf, LeafValues all, BitSet removed, RowSource.Sink ofFullParts) throws IOException {
+        int rows = all.rows;
+        int slots = all.slots;
+        boolean eachOnce = all.eachOnce;
         prepare(leaf, all);
         int slot = 0;
         int value = 0;
-        for (int row = 0; row < all.rows; row++) {
+        for (int row = 0; row < rows; row++) {
             int firstSlot = slot;
             int firstValue = value;
             do {
                 value += leaf.maxDefinition() == 0 || all.definitions[slot] == leaf.maxDefinition() ? 1 : 0;
                 slot++;
-            } while (!leaf.isFlat() && slot < all.slots && all.repetitions[slot] != 0);
+            } while (!leaf.isFlat() && slot < slots && all.repetitions[slot] != 0);
             if (!removed.get(row)) {
                 addLevels(all, firstSlot, slot - firstSlot);
-                addValues(leaf, all, firstValue, value - firstValue);
+                addValues(leaf, all, eachOnce, firstValue, value - firstValue);
                 part.rows++;
             }
-            if (part.rows == PART_ROWS || (row == all.rows - 1 && part.rows > 0)) {
-                sink.take(part);
+            if (part.rows == partRows) {
+                ofFullParts.take(part);
                 clear();
             }
         }
     }
 
     private void prepare(Leaf leaf, LeafValues all) {
-        clear();
         part.ensureSlots(all.slots);
         part.eachOnce = false;
         part.texts = all.texts;
@@ -46,8 +72,9 @@ final class KeptRows {
             part.ids = new int[all.count];
         }
         if (part.numbers.length < all.count * leaf.width() + Bytes.SLACK) {
-            part.numbers = new byte[all.count * leaf.width() + Bytes.SLACK];
+            part.numbers = Arrays.copyOf(part.numbers, all.count * leaf.width() + Bytes.SLACK);
         }
+        clear();
     }
 
     private void clear() {
@@ -62,10 +89,10 @@ final class KeptRows {
         part.slots += slots;
     }
 
-    private void addValues(Leaf leaf, LeafValues all, int from, int count) {
+    private void addValues(Leaf leaf, LeafValues all, boolean eachOnce, int from, int count) {
         if (leaf.kind() == Leaf.Kind.TEXT) {
             for (int i = 0; i < count; i++) {
-                part.ids[part.count + i] = all.eachOnce ? from + i : all.ids[from + i];
+                part.ids[part.count + i] = eachOnce ? from + i : all.ids[from + i];
             }
         } else {
             int width = leaf.width();

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.BitSet;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.apache.parquet.format.RowGroup;
 
 /// Copies the rows of local files of any release into one file with the layout of the lake. Each value keeps its bits,
@@ -187,44 +186,16 @@ public final class LakeCopy implements AutoCloseable {
             sink.take(values);
         }
 
-        private void readChosen(Leaf leaf, LeafValues into) throws SourceException {
+        private void readChosen(Leaf leaf, LeafValues into) throws IOException {
             var _ = ofSource(() -> {
                 columns.read(group, leaf, into);
                 return into;
             });
             if (into.rows != rows()) {
-                keepChosen(leaf, into);
+                BitSet removed = (BitSet) chosen.clone();
+                removed.flip(0, into.rows);
+                KeptRows.remove(leaf, into, removed);
             }
-        }
-
-        private void keepChosen(Leaf leaf, LeafValues all) {
-            boolean isText = leaf.kind() == Leaf.Kind.TEXT;
-            if (isText && all.eachOnce) {
-                all.ids = IntStream.range(0, all.count).toArray();
-                all.eachOnce = false;
-            }
-            int row = -1;
-            int value = 0;
-            int slots = 0;
-            int count = 0;
-            for (int slot = 0; slot < all.slots; slot++) {
-                row += leaf.isFlat() || all.repetitions[slot] == 0 ? 1 : 0;
-                boolean hasValue = leaf.maxDefinition() == 0 || all.definitions[slot] == leaf.maxDefinition();
-                if (chosen.get(row)) {
-                    all.definitions[slots] = all.definitions[slot];
-                    all.repetitions[slots++] = all.repetitions[slot];
-                    if (hasValue && isText) {
-                        all.ids[count++] = all.ids[value];
-                    } else if (hasValue) {
-                        int width = leaf.width();
-                        System.arraycopy(all.numbers, value * width, all.numbers, count++ * width, width);
-                    }
-                }
-                value += hasValue ? 1 : 0;
-            }
-            all.rows = rows();
-            all.slots = slots;
-            all.count = count;
         }
     }
 }
