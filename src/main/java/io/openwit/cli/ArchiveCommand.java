@@ -18,7 +18,6 @@ import io.openwit.process.SystemClocks;
 import io.openwit.wal.LostSectors;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
@@ -26,11 +25,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /// `archive ls`, `archive verify` and `archive restore`.
@@ -103,14 +100,8 @@ final class ArchiveCommand extends CommandGroup {
         @Mixin
         ArchiveOptions archiveOptions = new ArchiveOptions();
 
-        @Option(names = "--config", paramLabel = "FILE", description = "For a bucket: a file with object_store.")
-        private @Nullable Path file;
-
-        @Option(
-                names = "--set",
-                paramLabel = "KEY=VALUE",
-                description = "For a bucket: replaces a value of the file. Can be given several times.")
-        private java.util.List<String> sets = java.util.List.of();
+        @Mixin
+        OutputOptions.Configuration configuration = new OutputOptions.Configuration();
 
         /// Whether the command reads the batches, and not only what lists them.
         abstract boolean verifies();
@@ -121,7 +112,7 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         public final Integer call() throws CommandException, ConfigException, InterruptedException {
             ArchiveSelection selection = archiveOptions.selection();
-            if (!archiveOptions.isBucket() && (file != null || !sets.isEmpty())) {
+            if (!archiveOptions.isBucket() && configuration.isGiven()) {
                 throw CommandException.usage("--config and --set apply only to an archive in a bucket");
             }
             try {
@@ -135,7 +126,7 @@ final class ArchiveCommand extends CommandGroup {
         private boolean printBucket(ArchiveSelection selection)
                 throws CommandException, ConfigException, IOException, InterruptedException {
             String verb = verifies() ? "verifying" : "listing";
-            try (ObjectStore store = ArchiveOptions.connect(file, sets);
+            try (ObjectStore store = configuration.objects();
                     ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, Unit.BYTES)) {
                 PrintWriter out = spec.commandLine().getOut();
                 ArchiveDamages damages = new ArchiveDamages(spec.commandLine().getErr());

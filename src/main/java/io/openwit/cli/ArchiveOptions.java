@@ -3,24 +3,18 @@ package io.openwit.cli;
 import io.openwit.archive.ArchiveReader;
 import io.openwit.archive.ArchiveSelection;
 import io.openwit.archive.bucket.BucketReader;
-import io.openwit.config.ConfigException;
-import io.openwit.config.Overrides;
-import io.openwit.config.rules.LakeRules;
 import io.openwit.disk.Disk;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.objects.ObjectStore;
-import io.openwit.objects.ObjectStores;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.ObjectsRefusedException;
 import io.openwit.process.CommandException;
-import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.LocalDate;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -46,14 +40,6 @@ final class ArchiveOptions {
 
     boolean isBucket() {
         return source.contains("://");
-    }
-
-    /// The caller closes the store.
-    ///
-    /// @param file a configuration with the section `object_store`
-    static ObjectStore connect(@Nullable Path file, List<String> sets) throws ConfigException {
-        Overrides overrides = new Overrides(System.getenv(), sets, Optional.empty(), Optional.empty());
-        return new ObjectStores(LakeRules.buckets(Optional.ofNullable(file), overrides), new Metrics());
     }
 
     BucketReader open(ObjectStore store) throws CommandException {

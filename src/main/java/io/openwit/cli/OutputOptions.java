@@ -2,15 +2,18 @@ package io.openwit.cli;
 
 import io.openwit.config.ConfigException;
 import io.openwit.config.Overrides;
+import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.NamedOutput;
 import io.openwit.handoff.OutputResender;
 import io.openwit.handoff.select.Selection;
 import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectStores;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputResenders;
 import io.openwit.process.CommandException;
 import io.openwit.process.SystemClocks;
 import io.openwit.reload.MistakenFileException;
+import io.openwit.telemetry.Metrics;
 import io.openwit.tls.ClientTls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -39,23 +43,47 @@ final class OutputOptions {
     @Option(names = "--output", paramLabel = "NAME", description = "Sends to this output of the node, not to storage.")
     private @Nullable String name;
 
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "A configuration that has the output, or the object_store of an archive in a bucket.")
-    private @Nullable Path file;
-
-    @Option(
-            names = "--set",
-            paramLabel = "KEY=VALUE",
-            description = "With --output or a bucket: replaces a value of the file. Can be given several times.")
-    private List<String> sets = List.of();
+    @Mixin
+    private Configuration configuration = new Configuration();
 
     @Option(
             names = "--forward",
             paramLabel = "URL",
             description = "As for run: adds an output named forward, which is then the default of --output.")
     private @Nullable String forward;
+
+    /// The configuration of an output, or of an archive in a bucket.
+    static final class Configuration {
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "A configuration, for the object_store of a bucket or for an output.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--set",
+                paramLabel = "KEY=VALUE",
+                description = "Replaces a value of that configuration. Can be given several times.")
+        private List<String> sets = List.of();
+
+        boolean isGiven() {
+            return file != null || !sets.isEmpty();
+        }
+
+        /// The store of the section `object_store`. The caller closes it.
+        ObjectStore objects() throws ConfigException {
+            return new ObjectStores(
+                    LakeRules.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
+        }
+
+        private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
+            return NamedOutput.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
+        }
+
+        private Overrides overrides(Optional<String> forward) {
+            return new Overrides(System.getenv(), sets, Optional.empty(), forward);
+        }
+    }
 
     /// The output that the command sends to; empty for storage.
     ///
@@ -82,14 +110,12 @@ final class OutputOptions {
         if (!isOutput) {
             return Optional.empty();
         }
-        Overrides overrides = new Overrides(System.getenv(), sets, Optional.empty(), Optional.ofNullable(forward));
-        return Optional.of(
-                NamedOutput.read(name == null ? FORWARD : name, Optional.ofNullable(file), overrides, System::getenv));
+        return Optional.of(configuration.output(name == null ? FORWARD : name, Optional.ofNullable(forward)));
     }
 
     /// The store of the configuration's section `object_store`. The caller closes it.
     ObjectStore objects() throws ConfigException {
-        return ArchiveOptions.connect(file, sets);
+        return configuration.objects();
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used
