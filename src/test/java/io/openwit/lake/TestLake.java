@@ -29,7 +29,7 @@ import org.apache.iceberg.DataFile;
 /// takes their steps.
 public final class TestLake implements AutoCloseable {
     public final LakeConfig config;
-    public final String postgres = SharedPostgres.newDatabase();
+    public final String postgres = SharedPostgres.newMigratedDatabase();
     public final MetadataDatabase database;
 
     /// What the test itself reads and commits with.

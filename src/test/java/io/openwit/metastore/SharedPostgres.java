@@ -26,6 +26,7 @@ public final class SharedPostgres {
 
     private static final Map<Path, String> BY_OWNER = new HashMap<>();
     private static SharedPostgres running;
+    private static String migrated;
     private static int databases;
 
     /// Kept, because the server ends when the pipe to this process is closed.
@@ -35,13 +36,33 @@ public final class SharedPostgres {
     private final int port;
 
     /// Creates an empty database, and returns its address in the form of `metastore.postgres.connection_string`.
-    public static synchronized String newDatabase() {
+    public static String newDatabase() {
+        return newDatabase("template1");
+    }
+
+    /// As [#newDatabase], with the tables of the migrations. A copy of them costs less than their scripts.
+    public static synchronized String newMigratedDatabase() throws MetastoreConfigException {
+        if (migrated == null) {
+            String address = newDatabase();
+            try (MetadataDatabase database = new MetadataDatabase(address, 1)) {
+                database.prepare();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            migrated = nameIn(address);
+        }
+        return newDatabase(migrated);
+    }
+
+    private static synchronized String newDatabase(String template) {
         String name = "test" + ++databases;
         try {
             if (running == null) {
                 running = new SharedPostgres();
+                // Each connection would spend 4,096 rounds of hashing on the password.
+                running.execute("set scram_iterations = 1; alter role openwit password '" + running.password + "'");
             }
-            running.execute("create database " + name + " strategy file_copy");
+            running.execute("create database " + name + " template " + template + " strategy file_copy");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (SQLException e) {

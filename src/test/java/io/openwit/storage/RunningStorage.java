@@ -104,7 +104,10 @@ public final class RunningStorage implements AutoCloseable {
                 disk, config, lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
                 telemetry,
                 streams, Thread.ofPlatform());
-        node.openSql();
+        // Most tests of a lake ask no query, and the first query opens the engine.
+        if (lake.isEmpty()) {
+            node.openSql();
+        }
         node.start();
         node.startInside(streams);
         run("storage-lander", node.lander());
@@ -122,7 +125,7 @@ public final class RunningStorage implements AutoCloseable {
 
     /// Converts all landing files on the calling thread. Requires the configuration [#eager].
     public void convertAll() {
-        await().pollInterval(Duration.ofMillis(5)).until(() -> {
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(() -> {
             node.converter().step();
             return node.pendingRows() == 0;
         });
