@@ -22,7 +22,7 @@ public final class LakeErasure {
     private static final Duration MAX_TURN = Duration.ofSeconds(2);
 
     /// The objects of one table that wait in memory to be read. The next plan or listing finds the others.
-    private static final int MAX_QUEUED = 2_000;
+    static final int MAX_QUEUED = 2_000;
 
     private final Parts parts;
     private final List<TableErasure> tables;

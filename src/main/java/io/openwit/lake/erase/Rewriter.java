@@ -177,6 +177,12 @@ public final class Rewriter {
         }
     }
 
+    /// An empty set. It replaces the file of an abandoned set with this name.
+    UrlSet newSet(String name) {
+        // In a directory, because an erasure waits for the files that lie directly in the temporary one.
+        return new UrlSet(store.layout.disk(), store.layout.temporary().resolve("lake-erase").resolve(name));
+    }
+
     String nameOf(LakeTable table) {
         return lake.config().namespace() + "." + table.signal().label();
     }

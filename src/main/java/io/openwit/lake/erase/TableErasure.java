@@ -12,10 +12,8 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectStore.Listed;
 import io.openwit.objects.ObjectUrl;
-import io.openwit.storage.files.Layout;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -95,16 +93,8 @@ final class TableErasure {
         this.signal = signal;
         this.rows = rows;
         maxQueued = parts.maxQueued();
-        unaffected = newSet("unaffected");
-        affected = newSet("affected");
-    }
-
-    /// A later erasure of the tenant replaces the files of one that it has superseded.
-    private UrlSet newSet(String kind) {
-        Layout layout = rewriter.store.layout;
-        // In a directory, because an erasure waits for the files that lie directly in the temporary one.
-        Path directory = layout.temporary().resolve("lake-erase");
-        return new UrlSet(layout.disk(), directory.resolve(rows.tenant() + "-" + signal.label() + "." + kind));
+        unaffected = rewriter.newSet(rows.tenant() + "-" + signal.label() + ".unaffected");
+        affected = rewriter.newSet(rows.tenant() + "-" + signal.label() + ".affected");
     }
 
     boolean isDone() {

@@ -10,6 +10,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.model.Wakeup;
+import io.openwit.objects.ObjectUrl;
 import io.openwit.parquet.RowRemoval.Choice;
 import io.openwit.parquet.TableColumn;
 import io.openwit.storage.files.DroppedDays;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.iceberg.DataFile;
 import org.apache.iceberg.FileScanTask;
 import org.apache.iceberg.PartitionField;
 import org.apache.iceberg.Schema;
@@ -58,6 +59,7 @@ public final class TenantDays implements Stepper {
     private final Rewriter rewriter;
     private final BooleanSupplier holdsLease;
     private final Supplier<DroppedDays> dropped;
+    private final int maxQueued;
     private final Wakeup wakeup = new Wakeup();
 
     /// What each table is known to have applied.
@@ -82,12 +84,39 @@ public final class TenantDays implements Stepper {
         }
     }
 
-    /// @param days the day of each file in the queue
-    private record Pass(
-            Progress goal, long snapshot, Queue<Live> queue, Map<Live, LocalDate> days, List<String> advice) {}
+    /// A pass takes at most [#maxQueued] files into memory, and is planned again when they have been read.
+    private static final class Pass {
+        final Progress last;
+        final Progress goal;
+
+        /// The files that the pass has read or written.
+        final UrlSet seen;
+
+        final Queue<Live> queue = new ArrayDeque<>();
+
+        /// The day of each file in the queue.
+        final Map<Live, LocalDate> days = new HashMap<>();
+
+        long snapshot;
+        boolean hasMore = true;
+
+        /// For the first file that needs the operator.
+        Optional<String> advice = Optional.empty();
+
+        Pass(Progress last, Progress goal, UrlSet seen) {
+            this.last = last;
+            this.goal = goal;
+            this.seen = seen;
+        }
+    }
 
     /// @param dropped of the store's `Retention`, which waits until it trusts the clock
     public TenantDays(Rewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped) {
+        this(rewriter, holdsLease, dropped, LakeErasure.MAX_QUEUED);
+    }
+
+    TenantDays(Rewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped, int maxQueued) {
+        this.maxQueued = maxQueued;
         this.rewriter = rewriter;
         this.holdsLease = holdsLease;
         this.dropped = dropped;
@@ -137,13 +166,18 @@ public final class TenantDays implements Stepper {
             if (last.dropped.equals(wanted)) {
                 applied.put(signal, wanted);
             } else {
-                passes.put(signal, plan(table, last, wanted));
+                Snapshot snapshot = table.iceberg().currentSnapshot();
+                Progress goal = new Progress(snapshot == null ? 0 : snapshot.sequenceNumber(), wanted);
+                passes.put(signal, new Pass(last, goal, rewriter.newSet(signal.label() + ".days")));
             }
         } else if (!pass.queue.isEmpty()) {
             rewrite(table, pass);
-        } else if (!pass.advice.isEmpty()) {
-            throw new IOException(pass.advice.getFirst());
+        } else if (pass.hasMore) {
+            plan(table, pass);
+        } else if (pass.advice.isPresent()) {
+            throw new IOException(pass.advice.get());
         } else {
+            pass.seen.clear();
             table.iceberg().updateProperties().set(PROGRESS, pass.goal.text()).commit();
             passes.remove(signal);
         }
@@ -155,9 +189,14 @@ public final class TenantDays implements Stepper {
                 table, pass.snapshot, pass.queue,
                 live -> choice(pass.goal.dropped, Objects.requireNonNull(pass.days.get(live))),
                 "tenant = 'TENANT' AND batch_day < DATE 'FIRST KEPT DAY'");
-        for (Result result : results.values()) {
-            if (result instanceof Result.Blocked(String advice)) {
-                pass.advice.add(advice);
+        try (UrlSet seen = pass.seen) {
+            for (Map.Entry<Live, Result> each : results.entrySet()) {
+                seen.add(each.getKey().url());
+                if (each.getValue() instanceof Result.Replaced(Optional<DataFile> by) && by.isPresent()) {
+                    seen.add(ObjectUrl.parse(by.get().location()));
+                } else if (each.getValue() instanceof Result.Blocked(String advice) && pass.advice.isEmpty()) {
+                    pass.advice = Optional.of(advice);
+                }
             }
         }
     }
@@ -174,31 +213,37 @@ public final class TenantDays implements Stepper {
         return DroppedDays.firstKept(dropped.today(), dropped.days().general());
     }
 
-    private static Pass plan(LakeTable table, Progress last, DroppedDays wanted) throws IOException {
+    private void plan(LakeTable table, Pass pass) throws IOException {
+        Progress last = pass.last;
+        DroppedDays wanted = pass.goal.dropped;
         Snapshot snapshot = table.iceberg().currentSnapshot();
-        Pass pass = new Pass(
-                new Progress(snapshot == null ? 0 : snapshot.sequenceNumber(), wanted),
-                snapshot == null ? 0 : snapshot.snapshotId(), new ArrayDeque<>(), new HashMap<>(), new ArrayList<>());
+        pass.snapshot = snapshot == null ? 0 : snapshot.snapshotId();
+        pass.days.clear();
+        pass.hasMore = false;
         Schema schema = table.iceberg().schema();
         Map<TenantId, InclusiveMetricsEvaluator> bounds = new HashMap<>();
         Stream.concat(wanted.days().ofTenants().keySet().stream(), last.dropped.days().ofTenants().keySet().stream())
                 .forEach(tenant -> bounds.put(tenant,
                         new InclusiveMetricsEvaluator(schema, Expressions.equal(TableColumn.TENANT, tenant.value()))));
-        try (CloseableIterable<FileScanTask> tasks =
+        try (UrlSet seen = pass.seen; CloseableIterable<FileScanTask> tasks =
                 table.iceberg().newScan().includeColumnStats(List.of(TableColumn.TENANT)).planFiles()) {
             for (FileScanTask task : tasks) {
                 Optional<LocalDate> day = partitionValue(task, TableColumn.BATCH_DAY, "identity")
                         .map(LocalDate::ofEpochDay)
                         // Rows without a time are kept, and a day that all tenants have dropped goes as a whole.
                         .filter(its -> !its.equals(LocalDate.EPOCH) && !its.isBefore(wanted.firstKeptOfAny()));
-                if (day.isPresent() && isDue(task, day.get(), last, wanted, bounds)) {
+                if (day.isPresent() && isDue(task, day.get(), last, wanted, bounds)
+                        && !seen.contains(ObjectUrl.parse(task.file().location()))) {
+                    if (pass.queue.size() == maxQueued) {
+                        pass.hasMore = true;
+                        return;
+                    }
                     Live live = Live.of(task);
                     pass.queue.add(live);
                     pass.days.put(live, day.get());
                 }
             }
         }
-        return pass;
     }
 
     /// Whether the file may have rows that are dropped, and that the last pass has not looked for.

@@ -434,6 +434,22 @@ class LakeErasureTest {
     }
 
     @Test
+    void passReadsTenTimesMoreFilesThanItsQueueTakesOnceEach() throws Exception {
+        Path source = pathOf(lake.files(Signal.LOGS).getFirst());
+        int files = 10 * ErasingStorage.MAX_QUEUED;
+        AppendFiles append = table().newAppend();
+        for (int copy = 1; copy < files; copy++) {
+            append.appendFile(entryOf(Files.copy(source, source.resolveSibling(copy + ".parquet"))));
+        }
+        append.commit();
+
+        assertThat(apply(true, "2026-01-03", new RetentionDays(2, Map.of(ERASED, 0)))).isEqualTo(files);
+
+        assertThat(lake.rows(Signal.LOGS)).isEqualTo(4L * files);
+        assertThat(table().snapshots()).as("a commit for each plan").hasSize(2 + 10);
+    }
+
+    @Test
     void longerRetentionOfATenantKeepsOnlyItsRows() throws Exception {
         first.land("n1", 4, "other").land("n1", 5, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
         RetentionDays days = new RetentionDays(2, Map.of(ERASED, 0));
@@ -449,7 +465,8 @@ class LakeErasureTest {
     private long apply(boolean holdsLease, String today, RetentionDays days) {
         double before = first.storage.telemetry.metrics().lake.filesSearched.get();
         SteppedStore.drain(new TenantDays(
-                first.rewriter, () -> holdsLease, () -> new DroppedDays(LocalDate.parse(today), days, Map.of())));
+                first.rewriter, () -> holdsLease, () -> new DroppedDays(LocalDate.parse(today), days, Map.of()),
+                ErasingStorage.MAX_QUEUED));
         assertThat(first.storage.telemetry.alarms().standing().toString()).doesNotContain("tenant-days");
         return (long) (first.storage.telemetry.metrics().lake.filesSearched.get() - before);
     }
