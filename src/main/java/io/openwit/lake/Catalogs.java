@@ -17,6 +17,7 @@ import org.apache.iceberg.rest.HTTPClient;
 import org.apache.iceberg.rest.RESTSessionCatalog;
 import org.apache.iceberg.rest.RESTUtil;
 import org.apache.iceberg.rest.ResourcePaths;
+import org.apache.iceberg.rest.auth.AuthProperties;
 import org.apache.iceberg.rest.auth.OAuth2Properties;
 
 /// Opens the Iceberg catalog that the configuration names.
@@ -44,6 +45,10 @@ final class Catalogs {
             if (!properties.containsKey(OAuth2Properties.CREDENTIAL)) {
                 // Iceberg warns of its default for this address, even if it has a token and asks for none.
                 properties.putIfAbsent(OAuth2Properties.OAUTH2_SERVER_URI, ResourcePaths.tokens());
+            }
+            if (properties.containsKey(OAuth2Properties.CREDENTIAL) || properties.containsKey(OAuth2Properties.TOKEN)) {
+                // Iceberg infers the same, but with a warning.
+                properties.putIfAbsent(AuthProperties.AUTH_TYPE, AuthProperties.AUTH_TYPE_OAUTH2);
             }
             return rest(properties, files);
         }

@@ -153,7 +153,7 @@ class RestCatalogTest {
         Ended run = Ended.process(dir, command.toArray(String[]::new));
 
         assertThat(run.code()).as(run.errors()).isEqualTo(2);
-        assertThat(run.errors()).doesNotContain("wrong-token", "\tat ");
+        assertThat(run.errors()).doesNotContain("wrong-token", "\tat ", "rest.auth.type");
         assertThat(run.errors().lines()).filteredOn(line -> line.contains(address().toString())).singleElement()
                 .asString().contains("unknown token", "lake.catalog.properties");
     }
