@@ -49,6 +49,7 @@ public final class Maintenance implements Stepper {
     private final boolean isExternal;
     private final Clocks clocks;
     private final Alarms alarms;
+    private final RetentionNotice notice;
     private final Wakeup wakeup = new Wakeup();
 
     /// Empty without the lease. The task that has run last is at the end, so that a busy one holds up no other.
@@ -111,11 +112,13 @@ public final class Maintenance implements Stepper {
         upkeep = new Upkeep(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
         clocks = store.clocks;
         alarms = store.telemetry.alarms();
+        notice = new RetentionNotice(upkeep, () -> isStopping);
     }
 
     /// Runs one task that is due.
     @Override
     public boolean step() {
+        notice.giveIfDue();
         if (upkeep.mustEnd().getAsBoolean()) {
             handOver();
             return false;

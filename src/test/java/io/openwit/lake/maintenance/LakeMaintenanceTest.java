@@ -15,9 +15,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.logging.Logger;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DataFiles;
 import org.apache.iceberg.Table;
@@ -145,6 +147,45 @@ class LakeMaintenanceTest {
         lake.pass(after);
         node.store.retention.look();
         SteppedStore.drain(maintenance);
+    }
+
+    /// The warnings of a node without the lease, in its first steps and an hour later.
+    private List<String> noticesOfAStart() throws IOException {
+        List<String> notices = new ArrayList<>();
+        Logger log = Logger.getLogger(RetentionNotice.class.getName());
+        log.setFilter(line -> notices.add(line.getMessage()));
+        try {
+            node.holdsLease.set(false);
+            Maintenance maintenance = node.stepper(false);
+            run(maintenance, Duration.ZERO);
+            lake.pass(Duration.ofHours(1));
+            SteppedStore.drain(maintenance);
+        } finally {
+            log.setFilter(null);
+        }
+        return notices;
+    }
+
+    @Test
+    void startWarnsOnceOfTheKeysThatDropFurtherDaysOfTheTables() throws IOException {
+        lake.publish("acme", lake.today.minusDays(3));
+        lake.publish("acme", LocalDate.EPOCH);
+        lake.commit();
+
+        node = lake.maintainer(new RetentionDays(30, Map.of()));
+        assertThat(noticesOfAStart()).isEmpty();
+
+        node = lake.maintainer(new RetentionDays(2, Map.of(new TenantId("audit"), 0)));
+        assertThat(noticesOfAStart()).singleElement().asString()
+                .contains("storage_node.retention.days is 2 and the tables have rows of " + lake.today.minusDays(3))
+                .doesNotContain("audit");
+
+        node = lake.maintainer(new RetentionDays(0, Map.of(new TenantId("acme"), 2)));
+        assertThat(noticesOfAStart()).singleElement().asString().contains("retention.tenants.acme.days is 2");
+
+        node.store.retention.look();
+        node = node.restarted();
+        assertThat(noticesOfAStart()).as("the day stays in the tables for other tenants").isEmpty();
     }
 
     @Test
