@@ -3,14 +3,21 @@ package io.openwit.lake;
 import io.openwit.objects.ObjectContent;
 import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUrl;
+import io.openwit.storage.files.OneLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.zip.CRC32C;
+import org.apache.iceberg.TableMetadataParser;
 import org.apache.iceberg.exceptions.NotFoundException;
+import org.apache.iceberg.inmemory.InMemoryInputFile;
 import org.apache.iceberg.io.FileIO;
 import org.apache.iceberg.io.InputFile;
 import org.apache.iceberg.io.OutputFile;
@@ -23,7 +30,13 @@ import org.apache.iceberg.io.SeekableInputStream;
 /// conflict. Iceberg takes the commit for a failed one, and would delete the manifests that the table then needs.
 @SuppressWarnings("serial") // Only engines with several processes serialise a FileIO.
 public final class ObjectFiles implements FileIO {
+    /// Several versions of each table. At this number, [#parsed] is emptied.
+    private static final int MAX_PARSED = 64;
+
     private final ObjectStore objects;
+
+    /// The CRC-32C of each `*.metadata.json` that [#checkMetadata] has passed, so that it parses a version only once.
+    private final Set<Long> parsed = ConcurrentHashMap.newKeySet();
 
     /// The metadata of a table may exist, but cannot be read. After any exception of another class Iceberg tries twenty
     /// more times, for up to ten minutes, and logs a stack trace each time.
@@ -68,6 +81,25 @@ public final class ObjectFiles implements FileIO {
         return Map.of();
     }
 
+    /// Parses the metadata before Iceberg does, which would repeat a failure; see [MetadataOutOfReachException].
+    private void checkMetadata(String location, byte[] bytes) throws IOException {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        if (parsed.contains(crc.getValue())) {
+            return;
+        }
+        try {
+            var _ = TableMetadataParser.read(new InMemoryInputFile(location, bytes));
+        } catch (RuntimeException e) {
+            String finding = String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            throw new DamagedMetadataException(location, OneLine.of(finding), e);
+        }
+        if (parsed.size() >= MAX_PARSED) {
+            parsed.clear();
+        }
+        parsed.add(crc.getValue());
+    }
+
     private final class Input implements InputFile {
         private final String location;
         private OptionalLong length;
@@ -107,6 +139,8 @@ public final class ObjectFiles implements FileIO {
                 byte[] bytes = objects.readAll(ObjectUrl.parse(location));
                 if (location.endsWith(".avro")) {
                     AvroBlocks.check(location, bytes);
+                } else if (location.endsWith(VersionHint.METADATA_SUFFIX)) {
+                    checkMetadata(location, bytes);
                 }
                 length = OptionalLong.of(bytes.length);
                 return new Downloaded(ByteBuffer.wrap(bytes));
@@ -196,7 +230,11 @@ public final class ObjectFiles implements FileIO {
                 @Override
                 public void close() throws IOException {
                     if (written.isEmpty()) {
-                        objects.put(ObjectUrl.parse(location), ObjectContent.of(bytes.toByteArray()));
+                        byte[] file = bytes.toByteArray();
+                        if (location.endsWith(".avro")) {
+                            AvroBlocks.seal(file);
+                        }
+                        objects.put(ObjectUrl.parse(location), ObjectContent.of(file));
                         written = OptionalLong.of(bytes.size());
                     }
                 }

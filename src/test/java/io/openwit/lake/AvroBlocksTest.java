@@ -63,6 +63,22 @@ class AvroBlocksTest {
         assertThatThrownBy(files.newInputFile(location)::newStream).hasMessageContaining(location + " is damaged");
     }
 
+    @Test
+    void eachFlippedBitOfASealedFileIsFound() throws IOException {
+        for (int blocks : new int[] {1, 3}) {
+            byte[] sound = file(blocks);
+            AvroBlocks.seal(sound);
+            AvroBlocks.check("list.avro", sound);
+
+            for (int bit = 0; bit < sound.length * 8; bit++) {
+                byte[] file = sound.clone();
+                file[bit / 8] ^= (byte) (1 << (bit % 8));
+
+                assertDamaged(file);
+            }
+        }
+    }
+
     private static void assertDamaged(byte[] file) {
         assertThatIOException().isThrownBy(() -> AvroBlocks.check("list.avro", file))
                 .withMessageStartingWith("list.avro is damaged: ");

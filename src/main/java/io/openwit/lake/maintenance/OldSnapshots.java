@@ -33,6 +33,9 @@ final class OldSnapshots {
     private final Upkeep upkeep;
     private final Signal signal;
 
+    /// Whether the last sweep has failed.
+    private boolean isInDoubt;
+
     OldSnapshots(Upkeep upkeep, Signal signal) {
         this.upkeep = upkeep;
         this.signal = signal;
@@ -52,6 +55,11 @@ final class OldSnapshots {
                 .expireOlderThan(firstKeptMillis(table))
                 .cleanupLevel(ExpireSnapshots.CleanupLevel.NONE);
         if (expiry.apply().isEmpty()) {
+            // The commit of the failed run has left nothing to expire, and a success would hide the damage.
+            if (isInDoubt) {
+                new Sweep(upkeep, loaded, "expire").checkReferences();
+                isInDoubt = false;
+            }
             return false;
         }
         expiry.commit();
@@ -60,11 +68,13 @@ final class OldSnapshots {
                 before.snapshots().stream().filter(each -> after.snapshot(each.snapshotId()) == null).toList();
         upkeep.metrics().expiredSnapshots.labelValues(signal.label()).inc(expired.size());
         Sweep sweep = new Sweep(upkeep, loaded, "expire");
+        isInDoubt = true;
         offerFiles(after, expired, sweep);
         List<String> rest = new ArrayList<>(expired.stream().map(Snapshot::manifestListLocation).toList());
         References.visitStatistics(before, rest::add);
         offer(rest, sweep);
         long deleted = sweep.finish();
+        isInDoubt = false;
         LOG.fine("snapshots expired: table=" + signal.label() + " snapshots=" + expired.size() + " objects=" + deleted);
         return false;
     }

@@ -39,7 +39,7 @@ final class Orphans {
         Instant limit = Collections.min(List.of(upkeep.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
         UrlFilter named = new UrlFilter(upkeep.random().nextLong());
-        References.visit(upkeep, signal, location -> References.urlOf(location).ifPresent(named::add));
+        References.visit(upkeep, signal, location -> References.urlOf(location).ifPresent(named::add), (_, _) -> {});
         Sweep sweep = new Sweep(upkeep, table, "orphans");
         for (ObjectUrl root : sweep.roots()) {
             upkeep.lake().objects().list(root, object -> {

@@ -5,6 +5,7 @@ import io.openwit.lake.ledger.Ledger.Entry;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -25,10 +26,18 @@ final class References {
 
     private References() {}
 
+    /// Checks a data file, a delete file or a file of statistics.
+    interface Check {
+        /// Throws if the file cannot be trusted to exist.
+        ///
+        /// @param source the manifest or the metadata that names the file
+        void check(String source, String location) throws IOException;
+    }
+
     /// Visits what the ledger, the metadata, and any snapshot of any branch or tag name; some of it more than once.
     ///
-    /// @throws IOException a file cannot be read, so the visited locations are incomplete
-    static void visit(Upkeep upkeep, Signal signal, Consumer<String> visitor) throws IOException {
+    /// @throws IOException a file cannot be read or contradicts another, so the visited locations are incomplete
+    static void visit(Upkeep upkeep, Signal signal, Consumer<String> visitor, Check check) throws IOException {
         // Files move from the ledger to the table, so the other order could miss some.
         List<Entry> page = upkeep.lake().ledger().above(signal, 0, PAGE_PUBLISHES).entries();
         while (!page.isEmpty()) {
@@ -39,19 +48,45 @@ final class References {
         TableMetadata metadata = metadataOf(table);
         visitor.accept(metadata.metadataFileLocation());
         metadata.previousFiles().forEach(earlier -> visitor.accept(earlier.file()));
-        visitStatistics(metadata, visitor);
+        List<String> statistics = new ArrayList<>();
+        visitStatistics(metadata, statistics::add);
+        for (String location : statistics) {
+            check.check(metadata.metadataFileLocation(), location);
+            visitor.accept(location);
+        }
         Set<String> visited = new HashSet<>();
         for (Snapshot snapshot : metadata.snapshots()) {
             upkeep.checkGoingOn();
             visitor.accept(snapshot.manifestListLocation());
+            Set<String> ofSnapshot = new HashSet<>();
             for (ManifestFile manifest : LakeTable.manifestsOf(table, snapshot)) {
+                // The names of the manifests of one commit differ in a single digit.
+                if (!ofSnapshot.add(manifest.path())) {
+                    throw Sweep.refusal(snapshot.manifestListLocation() + " names " + manifest.path() + " twice");
+                }
                 if (visited.add(manifest.path())) {
                     upkeep.checkGoingOn();
                     visitor.accept(manifest.path());
-                    visitFiles(table, manifest, visitor);
+                    for (String location : countedFiles(table, manifest)) {
+                        check.check(manifest.path(), location);
+                        visitor.accept(location);
+                    }
                 }
             }
         }
+    }
+
+    /// The live files of a manifest, if they are as many as its list says. Damage can mark an entry as deleted.
+    private static List<String> countedFiles(Table table, ManifestFile manifest) throws IOException {
+        List<String> files = new ArrayList<>();
+        visitFiles(table, manifest, files::add);
+        Integer added = manifest.addedFilesCount();
+        Integer existing = manifest.existingFilesCount();
+        if (added != null && existing != null && files.size() != added + existing) {
+            throw Sweep.refusal(
+                    manifest.path() + " has " + files.size() + " files, but its list counts " + (added + existing));
+        }
+        return files;
     }
 
     static TableMetadata metadataOf(Table table) {

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.Map;
 import org.apache.iceberg.TableProperties;
 import org.apache.iceberg.util.PropertyUtil;
+import org.jspecify.annotations.Nullable;
 
 /// Deletes those of the offered objects that nothing names. Used by one thread.
 ///
 /// It reads the [References] after the offers, so an object that was named at any time since its offer stays. It
-/// deletes only below the table's own `data/` and `metadata/`, and never the version hint.
+/// deletes only below the table's own `data/` and `metadata/`, and never the version hint. It deletes nothing
+/// if the table names a file that the [Inventory] lacks.
 final class Sweep {
     /// Offers that wait in memory. At this number, the sweep reads the references and deletes.
     static final int MAX_OFFERS = 20_000;
@@ -33,6 +35,9 @@ final class Sweep {
 
     /// By the last part of the key, which is much cheaper to find in a location than its [ObjectUrl].
     private final Map<String, List<ObjectUrl>> offers = new LinkedHashMap<>();
+
+    /// Null until the references are first read.
+    private @Nullable Inventory inventory;
 
     private int offered;
     private long deleted;
@@ -51,6 +56,12 @@ final class Sweep {
     static boolean isAllowed(LakeTable table) {
         return PropertyUtil.propertyAsBoolean(
                 table.iceberg().properties(), TableProperties.GC_ENABLED, TableProperties.GC_ENABLED_DEFAULT);
+    }
+
+    /// The failure of a sweep that has found a sign of damage.
+    static IOException refusal(String finding) {
+        return new IOException(finding + ", so nothing is deleted; put the damaged or missing object back from a"
+                + " version or a copy of the bucket");
     }
 
     /// The directories in which objects may be deleted.
@@ -80,11 +91,25 @@ final class Sweep {
         return deleted;
     }
 
+    /// Reads the references, and withdraws the offers that they name.
+    ///
+    /// @throws IOException the references cannot be trusted
+    void checkReferences() throws IOException {
+        ObjectUrl expected = upkeep.lake().config().directoryOf(signal);
+        if (!directory.equals(expected)) {
+            throw refusal("the table's metadata has the location " + directory + " instead of " + expected);
+        }
+        if (inventory == null) {
+            inventory = new Inventory(upkeep, directory, roots);
+        }
+        References.visit(upkeep, signal, this::keep, inventory::check);
+    }
+
     private void flush() throws IOException {
         if (offered == 0) {
             return;
         }
-        References.visit(upkeep, signal, this::keep);
+        checkReferences();
         long checkNanos = upkeep.store().clocks.monotonicNanos();
         for (ObjectUrl url : offers.values().stream().flatMap(List::stream).toList()) {
             upkeep.checkGoingOn();
