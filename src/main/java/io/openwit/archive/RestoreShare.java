@@ -55,8 +55,9 @@ public final class RestoreShare implements ArchiveRestore.Scope {
             known.stream().map(Destination::endpoint).filter(address::isAliasOf).forEach(own::add);
             if (own.size() == 1) {
                 warnings.accept(address + " gets all batches, because it is none of the node's endpoints: "
-                        + shown(known) + ". If it takes the place of one of them, that stores rows twice: interrupt"
-                        + " this command, and write --endpoint NAME=" + address);
+                        + shown(known) + ". A storage node of their lake drops the repeats. If any other server takes"
+                        + " the place of one of them, that stores rows twice: interrupt this command, and write"
+                        + " --endpoint NAME=" + address);
                 return all();
             }
         }
@@ -123,12 +124,12 @@ public final class RestoreShare implements ArchiveRestore.Scope {
         hasWarned = true;
         if (owner.isEmpty()) {
             warnings.accept("the archive does not say which endpoint some batches belong to, and they are sent. If its"
-                    + " node had several endpoints, that stores rows twice: interrupt this command, and give the"
-                    + " node's handoff.flight.endpoints with --assume-endpoints");
+                    + " node had several endpoints without a common lake, that stores rows twice: interrupt this"
+                    + " command, and give the node's handoff.flight.endpoints with --assume-endpoints");
         } else {
             history.endpoints().stream().filter(this::isOwn).findFirst().ifPresent(target -> warnings.accept(
-                    "the batches of the node's other endpoint " + owner.get() + " are sent too; to leave them out,"
-                            + " write --endpoint " + target));
+                    "the batches of the node's other endpoint " + owner.get() + " are sent too, which does no harm"
+                            + " if both write to one lake; to leave them out, write --endpoint " + target));
         }
     }
 

@@ -37,8 +37,20 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
                 + " this node started with an empty or older disk (" + tally.details() + ")"
                 + (tally.isCertain() ? "" : "; storage has not confirmed the number")
                 + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options
-                + "`; otherwise nothing can bring them back"
-                + (isArchiving ? "; " + archiveOfEarlierDisk() : "");
+                + "`; otherwise "
+                + node.archive().shipped().map(this::shippedOfWal).orElse(
+                        "nothing can bring them back" + (isArchiving ? "; " + archiveOfEarlierDisk() : ""));
+    }
+
+    private String shippedOfWal(String folder) {
+        return "send those that it has shipped to the bucket with " + destinations().stream()
+                .map(to -> restoreFrom(folder, to) + access() + "`")
+                .collect(Collectors.joining(" and "));
+    }
+
+    /// The beginning of the command. The configuration has the keys of the bucket.
+    private String restoreFrom(String folder, Destination to) {
+        return "`openwit archive restore " + quoted(folder) + " --config FILE " + option(to);
     }
 
     private String archiveOfEarlierDisk() {
@@ -60,14 +72,23 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
             text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
                     + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + rest);
         }
+        Optional<String> fromBucket = node.archive().shipped().map(folder -> restoreFrom(folder, to) + rest);
         if (tally.rows(Copy.EARLIER_DISK) > 0) {
-            text.append("; only an earlier disk of this node has archived " + share(tally, Copy.EARLIER_DISK)
-                    + ": if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest
-                    + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk());
+            String share = share(tally, Copy.EARLIER_DISK);
+            String fromDisk = "if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest;
+            text.append(fromBucket
+                    .map(restore -> "; an earlier disk of this node has archived " + share + ": send those that it has"
+                            + " shipped to the bucket with " + restore + "; only that disk has the rest: " + fromDisk)
+                    .orElse("; only an earlier disk of this node has archived " + share + ": " + fromDisk
+                            + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk()));
         }
         if (tally.rows(Copy.NOWHERE) > 0) {
-            text.append("; only a backup of storage can bring " + share(tally, Copy.NOWHERE) + " back, because the"
-                    + " archive " + (isArchiving ? "has deleted their days" : "is switched off"));
+            String share = share(tally, Copy.NOWHERE);
+            text.append(fromBucket
+                    .map(restore -> "; this disk has deleted the days of " + share + ": send those that the bucket"
+                            + " still has with " + restore + "; only a backup of storage has the rest")
+                    .orElse("; only a backup of storage can bring " + share + " back, because the archive "
+                            + (isArchiving ? "has deleted their days" : "is switched off")));
         }
         return text.toString();
     }

@@ -9,7 +9,9 @@ import java.util.logging.Logger;
 
 /// The archive on the node's disk. It decides only which remedy an alarm names, so an archive that cannot be read holds
 /// up no search.
-public record OwnArchive(ArchiveReader reader, boolean isEnabled) {
+///
+/// @param shipped `URL/NODE` with `archive.url`
+public record OwnArchive(ArchiveReader reader, boolean isEnabled, Optional<String> shipped) {
     private static final Logger LOG = Logger.getLogger(OwnArchive.class.getName());
 
     /// The first day of arrival that the archive has not deleted; empty if the archive is switched off.

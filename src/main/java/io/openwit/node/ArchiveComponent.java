@@ -18,7 +18,6 @@ import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.Errands;
 import io.openwit.objects.ObjectStore;
 import io.openwit.process.StopWatch;
-import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
@@ -100,11 +99,6 @@ final class ArchiveComponent {
                 new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), wiring.clocks(),
                 wiring.random(), wiring.telemetry());
         archive.beforeDeletion(own::beforeDeletion);
-        for (Alarm alarm : List.of(Alarm.WAL_ROWS_LOST, Alarm.STORAGE_ROWS_LOST)) {
-            wiring.telemetry().alarms().advise(alarm, "however, the bucket has the rows that this node or an earlier"
-                    + " disk has shipped: send them with `openwit archive restore " + config.folder()
-                    + " --config FILE` and the same --endpoint");
-        }
         return own;
     }
 

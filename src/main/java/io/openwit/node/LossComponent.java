@@ -48,7 +48,9 @@ final class LossComponent {
             endpoints.add(new WatchedEndpoint(to, follower::doneBytes, lookup::ask));
         });
         OwnArchive archive = new OwnArchive(
-                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ConfigKeys.ARCHIVE_ENABLED));
+                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ConfigKeys.ARCHIVE_ENABLED),
+                wiring.get(ConfigKeys.ARCHIVE_URL).filter(_ -> wiring.get(ConfigKeys.ARCHIVE_ENABLED))
+                        .map(url -> url.resolve(node.node().value()).toString()));
         Optional<ArchiveTables> index =
                 metadata.isNew() ? Optional.empty() : Optional.of(metadata.archive(node.node(), node.epoch()));
         WatchedNode.Start start = hadWal

@@ -44,6 +44,9 @@ public final class ProcessLog {
     /// Logs the failures of single gRPC streams, each with its stack trace.
     private static final Logger GRPC_STREAMS = Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
+    /// The cache of the S3 SDK for keys, and for their file.
+    private static final Logger KEY_CACHE = Logger.getLogger("software.amazon.awssdk.utils.cache.CachedSupplier");
+
     /// Null while the log is text.
     private static volatile @Nullable Handler json;
 
@@ -121,6 +124,8 @@ public final class ProcessLog {
         CLUSTER.setLevel(Level.SEVERE);
         SILENT.forEach(logger -> logger.setLevel(Level.OFF));
         GRPC_STREAMS.setFilter(record -> !isLateAnswer(record.getThrown()));
+        // The SDK warns if reading the file of keys takes over a second. A failure to renew keys is another message.
+        KEY_CACHE.setFilter(record -> !String.valueOf(record.getMessage()).contains("expiration is in the past"));
     }
 
     /// Whether a client has gone before its answer was written. gRPC logs this for each of its open requests.

@@ -224,7 +224,8 @@ public enum Alarm {
             "lake-commit-failed",
             "Published files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
                     + " other engines do not see the newest ones.",
-            "Bring back Postgres, the bucket or the catalog, as the alarm says."),
+            "Bring back Postgres, the bucket or the catalog, as the alarm says. If it names a damaged or missing"
+                    + " object, put that back from a version or a copy of the bucket."),
     LAKE_FILE_DAMAGED(
             "lake-file-damaged",
             "A query or a merge has found a file of the lake missing or damaged. Queries that need it fail.",
@@ -235,7 +236,9 @@ public enum Alarm {
             "lake-maintenance-failed",
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
                     + " lost, but queries get slower and the bucket grows.",
-            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
+            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."
+                    + " If it names a damaged or missing object, put that back from a version or a copy of the"
+                    + " bucket."),
     LAKE_IMPORT_NEEDED(
             "lake-import-needed",
             "This node stores new rows in the lake, but its disk still has Parquet files. Queries do not see their"

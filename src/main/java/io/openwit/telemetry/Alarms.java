@@ -1,6 +1,5 @@
 package io.openwit.telemetry;
 
-import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,8 +18,6 @@ public final class Alarms {
     /// Details by name, then by subject.
     private final Map<String, Map<String, String>> standing = new TreeMap<>();
 
-    private final Map<Alarm, String> advice = new EnumMap<>(Alarm.class);
-
     private final Metrics metrics;
 
     Alarms(Metrics metrics) {
@@ -32,11 +29,6 @@ public final class Alarms {
         }
     }
 
-    /// Adds a remedy that the configuration offers to each later detail of an alarm.
-    public synchronized void advise(Alarm alarm, String remedy) {
-        advice.put(alarm, "; " + remedy);
-    }
-
     /// Raises an alarm, or updates its detail.
     ///
     /// @param detail one line: what happened, where, and what to do
@@ -45,9 +37,8 @@ public final class Alarms {
     }
 
     /// Raises an alarm for one of its subjects, or updates the detail.
-    public synchronized void raise(Alarm alarm, String subject, String what) {
+    public synchronized void raise(Alarm alarm, String subject, String detail) {
         String name = alarm.label(subject);
-        String detail = what + advice.getOrDefault(alarm, "");
         if (standing.computeIfAbsent(name, absent -> new TreeMap<>()).put(subject, detail) == null) {
             metrics.alarms.labelValues(name).set(1);
             LOG.log(Level.WARNING, "alarm raised: {0}: {1}", new Object[] {name, detail});

@@ -53,6 +53,7 @@ class LossWatchTest {
     private final List<BatchId> letters = new ArrayList<>();
 
     private EndpointHistory history = EndpointHistory.NONE;
+    private Optional<String> shipped = Optional.empty();
     private Path disk;
     private long epoch;
     private long log;
@@ -342,6 +343,22 @@ class LossWatchTest {
     }
 
     @Test
+    void withAnArchiveInABucketNoAlarmSaysThatNothingCanBringTheRowsBack() throws IOException {
+        shipped = Optional.of("s3://telemetry/archive/n1");
+        store(a, "acme", 3);
+        accept(b, "shop", 1);
+        startWithEmptyDisk();
+        store(a, "acme", 1);
+        assertThat(alarms()).containsOnlyKeys(WAL_LOST);
+
+        a.startWith(Set.of());
+
+        assertThat(alarms()).containsOnlyKeys(WAL_LOST, STORAGE_LOST).allSatisfy((_, text) -> assertThat(text)
+                .contains("restore s3://telemetry/archive/n1 --config FILE --endpoint a=grpc://a.example:9401")
+                .doesNotContain("nothing can", "only an earlier disk", "went with that disk"));
+    }
+
+    @Test
     void anAlarmSurvivesARestartWithoutPostgresAndStorage() throws IOException {
         store(a, "acme", 3);
         a.startWith(Set.of());
@@ -422,7 +439,7 @@ class LossWatchTest {
         List<WatchedEndpoint> endpoints = List.of(
                 new WatchedEndpoint(a.to, () -> a.acknowledged, a::ask),
                 new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
-        OwnArchive archive = new OwnArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true);
+        OwnArchive archive = new OwnArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
         WatchedNode node = new WatchedNode(
                 disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
                 () -> walEnd, () -> letters, archive, Erased.NOTHING);

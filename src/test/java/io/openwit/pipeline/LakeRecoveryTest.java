@@ -165,6 +165,8 @@ class LakeRecoveryTest {
                     away.cut();
                     post(node, rows, 10);
                     awaitAlarm(node, "lake-publish-failed");
+                    assertThatThrownBy(() -> Sql.of(node).number("select count(*) from logs"))
+                            .hasMessageContaining("refused");
                     away.mend();
                     awaitNoAlarm(node, "lake-");
                     rows += 10;

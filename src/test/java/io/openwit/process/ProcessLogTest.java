@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Filter;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -51,6 +52,17 @@ class ProcessLogTest {
 
         @Override
         public void close() {}
+    }
+
+    @Test
+    void aSlowReadOfTheKeysIsNotLoggedButAFailedOneIs() {
+        ProcessLog.silenceLibraries();
+        Filter filter = Logger.getLogger("software.amazon.awssdk.utils.cache.CachedSupplier").getFilter();
+
+        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, "(x) Retrieved value expiration is in the past (")))
+                .isFalse();
+        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, "(x) Cached value expiration has been extended")))
+                .isTrue();
     }
 
     @Test
