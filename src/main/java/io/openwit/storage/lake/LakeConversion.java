@@ -9,6 +9,7 @@ import io.openwit.lake.ledger.LakeSetBackException;
 import io.openwit.lake.ledger.Ledger.Publication;
 import io.openwit.model.BatchId;
 import io.openwit.model.Origin;
+import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.LandedBatch;
@@ -151,6 +152,7 @@ public final class LakeConversion implements Conversion {
         if (store.clocks.wallNanos() - beganWallNanos > MAX_ATTEMPT.toNanos()) {
             throw new IOException("the uploads have taken more than " + MAX_ATTEMPT.toMinutes() + " minutes");
         }
+        checkMounted(files);
         OptionalLong number =
                 lake.ledger().publish(new Publication(lake.node(), last.number(), unclaimed, claims, files));
         if (number.isEmpty()) {
@@ -162,6 +164,21 @@ public final class LakeConversion implements Conversion {
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet")
                 .inc(files.stream().mapToLong(LakeFile::bytes).sum());
         return true;
+    }
+
+    /// An upload creates its directories. If the file system of the warehouse is not mounted, it succeeds below the
+    /// mount point, where no other node sees it and the next mount hides it.
+    private void checkMounted(List<LakeFile> files) throws IOException {
+        if (!lake.config().warehouse().isFile()) {
+            return;
+        }
+        for (Signal signal : files.stream().map(file -> file.partition().signal()).distinct().toList()) {
+            ObjectUrl metadata = lake.config().directoryOf(signal).resolve("metadata");
+            if (lake.objects().size(metadata).isEmpty()) {
+                discard(files);
+                throw new IOException(metadata + " is missing; mount the file system of lake.warehouse");
+            }
+        }
     }
 
     /// The names whose claim makes a batch superfluous. Only a whole copy claims its origin.
