@@ -261,6 +261,12 @@ public final class ConfigKeys {
     public static final ConfigKey<Boolean> WAL_SYNC = key(
             "processing.wal.sync_on_write", BOOLEAN, true,
             "whether rows are forced to the disk before the answer; with false, a power cut loses acknowledged rows");
+    public static final ConfigKey<Optional<ObjectUrl>> WAL_COPY_URL = key(
+            "processing.wal.copy.url", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that");
+    public static final ConfigKey<Integer> WAL_COPY_KEEP_SECONDS = key(
+            "processing.wal.copy.keep_seconds", integer(1, 86_400), 600,
+            "how long the copy keeps a batch after storage and all outputs have answered it");
     public static final ConfigKey<Long> WAL_SEGMENT_BYTES = key(
             "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
             "bytes of one file of the short-term WAL; a multiple of 4096");

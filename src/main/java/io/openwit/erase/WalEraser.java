@@ -5,13 +5,18 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Errands;
 import io.openwit.model.TenantId;
 import io.openwit.wal.Wal;
+import io.openwit.walcopy.CopySweeper;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Makes the cut of an erasure in the WAL, and takes the segments before it off the disk.
+/// Makes the cut of an erasure in the WAL, and takes the segments before it off the disk, and out of the copy.
 ///
 /// @param writer runs tasks between the groups of the WAL's writer
-public record WalEraser(IngestNode node, Errands writer) implements Eraser, Erasures.Intake {
+/// @param copy empty without a copy of the WAL
+public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> copy)
+        implements Eraser, Erasures.Intake {
     @Override
     public BatchId lastId() throws IOException {
         return writer.call(node.wal()::lastId);
@@ -40,13 +45,23 @@ public record WalEraser(IngestNode node, Errands writer) implements Eraser, Eras
             // The number of the first segment without earlier rows; 0 before the roll.
             private long firstClean;
 
+            private @Nullable Supplier<Optional<String>> inCopy;
+
             @Override
             public Optional<String> advance() throws IOException {
                 if (firstClean == 0) {
                     wal.dropOldSpares();
                     firstClean = writer.call(wal::rollForErasure);
                 }
-                return wal.whyRowsBefore(firstClean);
+                Optional<String> onDisk = wal.whyRowsBefore(firstClean);
+                if (onDisk.isPresent() || copy.isEmpty()) {
+                    return onDisk;
+                }
+                if (inCopy == null) {
+                    // The copy has passed these segments too, so no later object has their rows.
+                    inCopy = copy.get().dropStored();
+                }
+                return inCopy.get();
             }
         };
     }

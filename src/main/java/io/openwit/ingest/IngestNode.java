@@ -19,6 +19,7 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// durable.
 public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(IngestNode.class.getName());
+    private static final Duration RETRY_AFTER_LATE_COPY = Duration.ofSeconds(1);
 
     private final IngestConfig config;
     private final Wal wal;
@@ -49,6 +51,8 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
     private final Fencing fencing;
+    private final CopyWait copy;
+    private volatile boolean isCopied;
     private volatile boolean closing;
     private volatile boolean draining;
 
@@ -142,10 +146,11 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
         fencing = new Fencing(clocks);
+        copy = new CopyWait(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantBacklog(wal, config.maxBytes(), clocks);
         writeLoop = new WriteLoop(wal, judge, queue, backlog, fencing, clocks, telemetry, onPoison);
-        queueWatch = new QueueWatch(queue);
+        queueWatch = new QueueWatch(queue, copy);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
@@ -158,6 +163,15 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
             LOG.warning("rows are acknowledged before they are on the disk: processing.wal.sync_on_write=false;"
                     + " a power cut or a crash of the operating system loses the last ones");
         }
+    }
+
+    /// Makes every answer wait until a copy of the WAL has its batch. Call this before the writer's first step.
+    ///
+    /// @return must be told how far the copy has come
+    public CopyWait awaitCopy() {
+        writeLoop.await(copy);
+        isCopied = true;
+        return copy;
     }
 
     // --- batches in
@@ -247,6 +261,10 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         if (queued > 0 && queued + batch.bytes() > config.maxQueueBytes()
                 || !queue.admits(tenant, config.maxQueueBytes() - queued)) {
             return busy(queued);
+        }
+        String whyNoCopy = isCopied ? copy.whyNoMore() : null;
+        if (whyNoCopy != null) {
+            return new Outcome.Throttled(false, RETRY_AFTER_LATE_COPY, whyNoCopy);
         }
         String whyNoRoom = wal.whyNoRoom(frameBytes);
         if (whyNoRoom != null) {
@@ -375,6 +393,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         while (queue.bytes() > 0) {
             writeLoop.step();
         }
+        copy.close();
         judge.close();
         wal.close();
     }

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /// The questions of gateways ([Recogniser]) that wait for the thread `wal-writer`. Synchronised on itself.
 final class Questions {
@@ -42,13 +43,15 @@ final class Questions {
         return isEmpty;
     }
 
-    /// Answers the questions that wait. If `answers` throws, the remaining questions get no answer.
-    void answer(Function<BatchHeader, Optional<RowMask>> answers) {
+    /// Passes each question that waits to `answers`, with the place for its answer, which may come later. If `answers`
+    /// throws, the remaining questions get no answer.
+    void answer(BiConsumer<BatchHeader, Consumer<Optional<RowMask>>> answers) {
         List<Question> taken = take();
         try {
-            taken.forEach(question -> question.answer().complete(answers.apply(question.header())));
-        } finally {
+            taken.forEach(question -> answers.accept(question.header(), question.answer()::complete));
+        } catch (RuntimeException | Error e) {
             taken.forEach(question -> question.answer().complete(Optional.empty()));
+            throw e;
         }
     }
 
@@ -57,7 +60,7 @@ final class Questions {
         synchronized (this) {
             closed = true;
         }
-        answer(_ -> Optional.empty());
+        answer((_, answer) -> answer.accept(Optional.empty()));
     }
 
     private synchronized List<Question> take() {

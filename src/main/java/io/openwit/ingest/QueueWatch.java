@@ -3,21 +3,24 @@ package io.openwit.ingest;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
 
-/// Throttles batches that have waited too long for the thread `wal-writer`. It looks once a second, on a thread of its
-/// own, because it is needed when a disk blocks the writer.
+/// Throttles batches that have waited too long for the thread `wal-writer`, and ends late waits for the copy of the WAL.
+/// It looks once a second, on a thread of its own, because it is needed when a disk blocks the writer.
 final class QueueWatch implements Stepper {
     private static final long LOOK_NANOS = 1_000_000_000L;
 
     private final WriteQueue queue;
+    private final CopyWait copy;
     private final Wakeup never = new Wakeup();
 
-    QueueWatch(WriteQueue queue) {
+    QueueWatch(WriteQueue queue, CopyWait copy) {
+        this.copy = copy;
         this.queue = queue;
     }
 
     @Override
     public boolean step() {
         queue.expire();
+        copy.expire();
         return false;
     }
 

@@ -21,8 +21,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Takes all batches that wait, judges their rows, writes them as one group, forces once, and answers them.
 ///
@@ -46,6 +48,12 @@ final class WriteLoop implements Stepper {
     private final Questions questions = new Questions();
     private final Group group;
     private long lastWriteNanos;
+
+    /// Null unless answers wait for a copy of the WAL.
+    private @Nullable CopyWait copy;
+
+    /// The position behind the last batch.
+    private long writtenEnd;
     private volatile boolean poisoned;
 
     /// The size of the last batch for which the WAL had no room; 0 if it has room again.
@@ -69,7 +77,13 @@ final class WriteLoop implements Stepper {
         this.telemetry = telemetry;
         this.onPoison = onPoison;
         group = new Group(wal);
+        writtenEnd = wal.durable().bytes();
         lastWriteNanos = clocks.monotonicNanos();
+    }
+
+    /// Makes all answers wait for the copy. Call this before the first step.
+    void await(CopyWait newCopy) {
+        copy = newCopy;
     }
 
     /// Tells the writer that a batch waits in the queue. Thread-safe.
@@ -138,8 +152,20 @@ final class WriteLoop implements Stepper {
         }
         // A node that drains writes no group, and its fingerprints must expire nevertheless.
         judge.moveTo(wal.stamp().logAgeNanos());
+        questions.answer(this::answer);
+    }
+
+    private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
         // The WAL of a replaced process may never reach storage.
-        questions.answer(header -> fencing.whyNot() == null ? Optional.of(judge.recognise(header)) : Optional.empty());
+        Optional<RowMask> known = fencing.whyNot() == null ? Optional.of(judge.recognise(header)) : Optional.empty();
+        if (copy == null || known.map(RowMask::isEmpty).orElse(true)) {
+            answer.accept(known);
+        } else if (copy.whyNoMore() != null) {
+            answer.accept(Optional.empty());
+        } else {
+            // Another node acknowledges these rows as duplicates, so their originals must have their copy.
+            copy.hold(writtenEnd, 1, whyNot -> answer.accept(whyNot == null ? known : Optional.empty()));
+        }
     }
 
     private void write() throws IOException {
@@ -156,7 +182,7 @@ final class WriteLoop implements Stepper {
         group.judge(judge, stamp);
         judge.report();
         try {
-            wal.append(stamp, group.entries());
+            writtenEnd = wal.append(stamp, group.entries()).bytes();
         } catch (WalFullException e) {
             judge.withdraw(before);
             refuse(e);
@@ -206,24 +232,17 @@ final class WriteLoop implements Stepper {
         }
     }
 
-    /// Goes from the last batch to the first, because each batch wakes the threads of two later ones.
     private void accept(long now) {
         countBatches();
-        List<PendingBatch> batches = group.batches();
-        for (int i = batches.size() - 1; i >= 0; i--) {
-            PendingBatch pending = batches.get(i);
-            BatchHeader header = pending.batch().header();
-            long nanos = now - pending.offeredNanos();
-            telemetry.metrics().walWriteMillis.observe(nanos / 1e6);
-            telemetry.record(Stage.APPEND, nanos);
-            int duplicates = group.entries().get(i).duplicates();
-            int left = 2 * i + 1;
-            pending.answerAsleep(
-                    new Outcome.Accepted(header.rows() - duplicates, duplicates, 0, ""),
-                    left < batches.size() ? batches.get(left) : null,
-                    left + 1 < batches.size() ? batches.get(left + 1) : null);
+        for (PendingBatch pending : group.batches()) {
+            telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
         }
-        batches.getFirst().wake();
+        Acceptance acceptance = new Acceptance(group);
+        if (copy == null) {
+            acceptance.give(telemetry, now);
+        } else {
+            acceptance.giveAfterCopy(copy, writtenEnd, telemetry, clocks);
+        }
     }
 
     /// Counts consecutive batches of one tenant and signal with one update of the metric.

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -63,6 +64,7 @@ public final class OutputLossWatch implements Stepper {
 
     private Cursor cursor = Cursor.END;
     private boolean isCounted;
+    private LongPredicate isRecovered = _ -> false;
     private long nextStepNanos;
     private volatile boolean isStopped;
 
@@ -84,6 +86,13 @@ public final class OutputLossWatch implements Stepper {
         directory = data.resolve("losses").resolve("outputs");
         this.alarms = new LossAlarms(disk, directory, alarms, _ -> Alarm.OUTPUT_ROWS_LOST);
         nextStepNanos = clocks.monotonicNanos();
+    }
+
+    /// Leaves out the batches that the outputs have got from the copy of the WAL. Call this before the first step.
+    ///
+    /// @param epochs accepts the epochs of their ids
+    public void leaveOut(LongPredicate epochs) {
+        isRecovered = epochs;
     }
 
     @Override
@@ -162,7 +171,7 @@ public final class OutputLossWatch implements Stepper {
             lost.remove(batch.logEpoch()); // the outputs have passed all earlier batches too
         }
         for (StartedOutput output : behind) {
-            if (output.takes(batch.tenant(), batch.signal())) {
+            if (output.takes(batch.tenant(), batch.signal()) && !isRecovered.test(batch.id().epoch())) {
                 tallies.computeIfAbsent(new Subject(output.name(), batch.logEpoch()), _ -> new Tally(batch))
                         .add(batch, Tally.Copy.EARLIER_DISK, false);
             }

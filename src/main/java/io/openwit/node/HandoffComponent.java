@@ -13,13 +13,16 @@ import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.StorageInside;
 import io.openwit.handoff.flight.EpochNotice;
+import io.openwit.handoff.flight.FlightResender;
 import io.openwit.handoff.flight.FlightWire;
+import io.openwit.handoff.select.Selection;
 import io.openwit.ingest.IngestNode;
 import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.NodeId;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
+import io.openwit.walcopy.CopyTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -197,6 +200,26 @@ final class HandoffComponent {
         for (Sender sender : senders) {
             sender.handoff.close();
         }
+    }
+
+    /// The configured endpoints, and those that are still owed batches.
+    List<Destination> endpoints() {
+        return destinations.endpoints();
+    }
+
+    /// Empty if the batch goes to no endpoint.
+    Optional<Destination> endpointOf(Frame frame) {
+        return Optional.of(destinations.of(frame)).filter(to -> destinations.goesTo(to, frame));
+    }
+
+    /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
+    CopyTarget replayTo(Destination earlier) {
+        Destination to = endpoints().stream().filter(each -> each.name().equals(earlier.name())).findFirst()
+                .or(() -> endpoints().stream().filter(earlier::standsFor).findFirst())
+                .orElse(earlier);
+        return CopyTarget.of(
+                Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
+                CopyTarget.RefusedRows.keptIn(letters.letters()));
     }
 
     EndpointHistory history() {

@@ -31,6 +31,7 @@ import io.openwit.metastore.WatchedPosition;
 import io.openwit.model.ClusterView;
 import io.openwit.model.Errands;
 import io.openwit.model.NodeId;
+import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.objects.ObjectStore;
 import io.openwit.process.AccessWatch;
@@ -40,6 +41,7 @@ import io.openwit.process.StopWatch;
 import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
 import io.openwit.wal.Wal;
+import io.openwit.walcopy.AfterRecovery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -86,6 +89,7 @@ final class IngestComponent {
     private final OutputsComponent outputs;
     private final LetterComponent letters;
     private final Optional<ArchiveComponent> archive;
+    private final Optional<CopyComponent> copy;
     private final Metastore metastore;
     private final Optional<LossComponent> losses;
 
@@ -108,9 +112,11 @@ final class IngestComponent {
     ///
     /// @param metadata the caller stops it, after this component
     /// @param bucket the store of `archive.url`, if that is set
+    /// @param ofCopy empty without `processing.wal.copy.url`
     static IngestComponent start(Wiring wiring, MetadataComponent metadata, HandoffComponent.Target target,
             Predicate<String> gateways,
-            ErasureComponent erasure, Optional<ObjectStore> bucket)
+            ErasureComponent erasure, Optional<ObjectStore> bucket,
+            Optional<CopyComponent.Surroundings> ofCopy)
             throws IOException, CommandException, InterruptedException {
         Disk disk = new FileDisk();
         IngestConfig config = config(wiring);
@@ -143,7 +149,7 @@ final class IngestComponent {
             }
             throw e;
         }
-        return new IngestComponent(wiring, disk, metadata, node, hasWal, target, gateways, erasure, bucket);
+        return new IngestComponent(wiring, disk, metadata, node, hasWal, target, gateways, erasure, bucket, ofCopy);
     }
 
     /// The bytes of the volume that the WAL keeps free.
@@ -186,7 +192,8 @@ final class IngestComponent {
             HandoffComponent.Target target,
             Predicate<String> gateways,
             ErasureComponent erasure,
-            Optional<ObjectStore> bucket)
+            Optional<ObjectStore> bucket,
+            Optional<CopyComponent.Surroundings> ofCopy)
             throws IOException, CommandException {
         this.wiring = wiring;
         this.disk = disk;
@@ -208,6 +215,13 @@ final class IngestComponent {
         }
         archive = ArchiveComponent.open(wiring, disk, wal, config.maxBytes(), bucket);
         archive.ifPresent(own -> followers.add(own.follower()));
+        copy = ofCopy.isPresent()
+                ? Optional.of(new CopyComponent(wiring, disk, ofCopy.get(), node, handoff, outputs))
+                : Optional.empty();
+        copy.ifPresent(own -> followers.add(own.follower()));
+        if (copy.isEmpty()) {
+            CopyComponent.switchOff(disk, wal);
+        }
         Follower toPostgres = wal.follower(METASTORE, false);
         followers.add(toPostgres);
         metastore = metastore(toPostgres, hadWal);
@@ -240,12 +254,13 @@ final class IngestComponent {
         });
         loops.start("wal-keeper", node.keeper());
         loops.start("wal-watch", node.queueWatch());
+        copy.ifPresent(CopyComponent::start);
         archive.ifPresent(own -> own.start(erasure.erasures()));
     }
 
     private void addPlaces(ErasureComponent erasure, Errands writer, Follower toPostgres) {
         Erasures erasures = erasure.erasures();
-        WalEraser wal = new WalEraser(node, writer);
+        WalEraser wal = new WalEraser(node, writer, copy.map(CopyComponent::sweeper));
         erasures.cutAt(wal);
         erasures.add(wal);
         erasures.add(letters.eraser(erasures));
@@ -267,12 +282,22 @@ final class IngestComponent {
         letters.start();
         archive.ifPresent(own -> own.startIndex(metadata.archive(node.node(), node.epoch())));
         loops.start("metastore", metastore);
-        losses.ifPresent(LossComponent::start);
-        outputLosses.ifPresent(watch -> loops.start("output-loss-watch", watch));
+        startLossWatches();
         // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
         if (wiring.get(ConfigKeys.POSTGRES).isPresent() && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
             LOG.warning("the node starts although Postgres has not confirmed its epoch yet");
         }
+    }
+
+    /// Rows that the copy of the WAL brings back are not lost.
+    private void startLossWatches() {
+        copy.ifPresent(CopyComponent::replacePredecessor);
+        UnaryOperator<Stepper> delay = watch -> copy.isEmpty() ? watch : new AfterRecovery(copy.get().recovery(), watch);
+        losses.ifPresent(watch -> watch.start(delay));
+        outputLosses.ifPresent(watch -> {
+            copy.ifPresent(own -> watch.leaveOut(own.recovery()::hasDelivered));
+            wiring.loops().start("output-loss-watch", delay.apply(watch));
+        });
     }
 
     /// The archive has no peer that could be away, and a stop has to wait for the start of an embedded Postgres anyway.
@@ -335,7 +360,11 @@ final class IngestComponent {
     /// Whether no batch waits for the writer, a follower or the bucket, and Postgres knows that.
     boolean isEmpty() {
         return node.waiting() == 0 && lagBytes() == 0 && !metastore.hasPositionsToTell()
-                && archive.map(ArchiveComponent::flush).orElse(true);
+                && archive.map(ArchiveComponent::flush).orElse(true) && !isRecovering();
+    }
+
+    private boolean isRecovering() {
+        return copy.filter(own -> !own.recovery().isDone()).isPresent();
     }
 
     /// Bytes of the WAL that the slowest follower has not processed yet.
@@ -358,6 +387,9 @@ final class IngestComponent {
     List<String> laggards() {
         List<String> laggards = new ArrayList<>(outputs.laggards());
         archive.flatMap(ArchiveComponent::laggard).ifPresent(laggards::add);
+        if (isRecovering()) {
+            laggards.add("the recovery from the copy of the WAL");
+        }
         return laggards;
     }
 
@@ -401,7 +433,8 @@ final class IngestComponent {
         Loops loops = wiring.loops();
         Supplier<Duration> limit = wiring::stopTimeout;
         loops.stop("wal-backlog", limit.get());
-        boolean ended = handoff.map(storage -> storage.stop(limit.get())).orElse(true)
+        boolean ended = (copy.isEmpty() || copy.get().stop())
+                & handoff.map(storage -> storage.stop(limit.get())).orElse(true)
                 & outputs.stop(limit.get())
                 & letters.stop(limit.get()) & archive.map(ArchiveComponent::stop).orElse(true)
                 & loops.stop("metastore", limit.get())

@@ -13,12 +13,14 @@ import io.openwit.loss.WatchedEndpoint;
 import io.openwit.loss.WatchedNode;
 import io.openwit.metastore.ArchiveTables;
 import io.openwit.metastore.FailedBatch;
+import io.openwit.model.Stepper;
 import io.openwit.wal.Follower;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// The watch for lost rows, with its thread and a connection to each endpoint.
 final class LossComponent {
@@ -74,8 +76,9 @@ final class LossComponent {
                 wiring.telemetry().alarms());
     }
 
-    void start() {
-        wiring.loops().start(LOOP, watch);
+    /// @param delay may hold the watch back
+    void start(UnaryOperator<Stepper> delay) {
+        wiring.loops().start(LOOP, delay.apply(watch));
     }
 
     /// Lets the watch end its work. Does not wait for its thread, which may be waiting for Postgres.

@@ -16,6 +16,7 @@ import io.openwit.handoff.Recipient;
 import io.openwit.handoff.Skipping;
 import io.openwit.handoff.WalRange;
 import io.openwit.handoff.flight.FlightDelivery;
+import io.openwit.handoff.flight.FlightResender;
 import io.openwit.handoff.flight.FlightWire;
 import io.openwit.handoff.otlp.OtlpDelivery;
 import io.openwit.handoff.otlp.OtlpEndpoint;
@@ -32,6 +33,7 @@ import io.openwit.output.OutputChanges;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputDirectory;
 import io.openwit.output.OutputGap;
+import io.openwit.output.OutputResenders;
 import io.openwit.output.OutputWatch;
 import io.openwit.output.OwedRowsException;
 import io.openwit.process.CommandException;
@@ -42,16 +44,20 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.tls.ClientTls;
 import io.openwit.wal.Follower;
 import io.openwit.wal.WalVerifier;
+import io.openwit.walcopy.CopyTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /// Sends rows to the outputs. Each has a follower of the WAL, a thread, a connection and dead letters of its own.
 final class OutputsComponent {
@@ -71,7 +77,9 @@ final class OutputsComponent {
     private final List<OutputDirectory> directories;
     private final SkippedBatches gapFiles;
 
-    private record Running(OutputConfig config, OutputDirectory directory, Follower follower, Handoff handoff) {}
+    /// @param replay the way for the batches of a lost WAL
+    private record Running(
+            OutputConfig config, OutputDirectory directory, Follower follower, Handoff handoff, CopyTarget replay) {}
 
     /// Opens the followers. Nothing is sent before [#start].
     ///
@@ -116,10 +124,13 @@ final class OutputsComponent {
         int window = Handoff.MAX_WINDOW / configs.size();
         RandomGenerator random = wiring.randomOfOneThread();
         RefusedBatches refused;
+        CopyTarget.Connector connector;
         Handoff handoff = switch (config.backend()) {
             case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
                 Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
-                refused = letters.open(directory, route(current, tls, recipient));
+                LetterRoute.Otlp route = route(current, tls, recipient);
+                refused = letters.open(directory, route);
+                connector = () -> route.resenders().apply(OutputResenders.PATIENCE);
                 Backlog<OtlpDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new OtlpWire(
@@ -129,6 +140,7 @@ final class OutputsComponent {
             }
             case OutputConfig.Backend.Flight(HandoffConfig flight) -> {
                 refused = letters.open(directory, route(flight, tls, recipient));
+                connector = () -> new FlightResender(flight.with(tls, flight.maxBatches()), wiring.clocks());
                 Backlog<FlightDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new FlightWire(
@@ -138,7 +150,8 @@ final class OutputsComponent {
             }
         };
         refused.takeFrom(handoff);
-        return new Running(config, directory, follower, handoff);
+        CopyTarget replay = CopyTarget.of(config.selection(), connector, CopyTarget.RefusedRows.keptIn(refused.letters()));
+        return new Running(config, directory, follower, handoff, replay);
     }
 
     private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started) throws MistakenFileException {
@@ -149,7 +162,8 @@ final class OutputsComponent {
     }
 
     /// A letter has only selected rows, so none is left out when it is sent again.
-    private LetterRoute route(Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
+    private LetterRoute.Otlp route(
+            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
         return new LetterRoute.Otlp(patience -> new OtlpResender(
                 current.get(), OtlpClients.following(current, tls, wiring.clocks()), Selection.ALL, patience,
                 wiring.clocks(), wiring.random()).countingFor(recipient));
@@ -211,6 +225,17 @@ final class OutputsComponent {
 
     List<Follower> followers() {
         return outputs.stream().map(Running::follower).toList();
+    }
+
+    /// For each output, the position before which it needs no batch.
+    Map<String, LongSupplier> positions() {
+        return outputs.stream()
+                .collect(Collectors.toMap(output -> output.config.name(), output -> output.follower::doneBytes));
+    }
+
+    /// Empty if there is no such output.
+    Optional<CopyTarget> replayTo(String name) {
+        return outputs.stream().filter(output -> output.config.name().equals(name)).map(Running::replay).findFirst();
     }
 
     List<FollowerPart> followerParts() {

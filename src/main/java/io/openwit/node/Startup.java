@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -250,7 +251,12 @@ final class Startup {
         Optional<ObjectStore> bucket = wiring.get(ConfigKeys.ARCHIVE_URL).isPresent()
                 ? Optional.of(objects.open(ConfigKeys.ARCHIVE_URL))
                 : Optional.empty();
-        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket);
+        Optional<CopyComponent.Surroundings> ofCopy = wiring.get(ConfigKeys.WAL_COPY_URL).isPresent()
+                ? Optional.of(new CopyComponent.Surroundings(
+                        objects.open(ConfigKeys.WAL_COPY_URL),
+                        () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty())))
+                : Optional.empty();
+        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket, ofCopy);
         stops.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest::lagBytes;

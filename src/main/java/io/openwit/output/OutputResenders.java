@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 /// Connects to the backend of an output, for batches that its follower does not send.
 public final class OutputResenders {
     /// The work ends if an OTLP backend fails for this long.
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private OutputResenders() {}
 

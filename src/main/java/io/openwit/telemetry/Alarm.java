@@ -462,6 +462,30 @@ public enum Alarm {
             "tracing-token-file",
             "The file of `observability.tracing.token_file` has no usable token. Spans are sent with the previous one.",
             "Put a token into the file."),
+    WAL_COPY_DAMAGED(
+            "wal-copy-damaged",
+            "An object in the copy of a lost WAL is damaged or missing. The node has sent all other batches, and keeps"
+                    + " the objects of that start.",
+            "The log names each place. If the earlier disk can still be read, send its batches with `./openwit wal"
+                    + " replay DIR`. Then delete the directory that the alarm names."),
+    WAL_COPY_FAILING(
+            "wal-copy-failing",
+            "The store at `processing.wal.copy.url` has not taken an object for 2 seconds. The node acknowledges"
+                    + " nothing, and clients are told to retry.",
+            "Bring back the bucket, or correct the rights of the node's keys. The node goes on by itself. To accept"
+                    + " rows with one copy meanwhile, start the node without the key."),
+    WAL_COPY_NOT_SWEPT(
+            "wal-copy-not-swept",
+            "Objects at `processing.wal.copy.url` cannot be listed or deleted, or belong to a later start with this"
+                    + " node's name. They pile up, and the batches of a lost WAL may wait among them.",
+            "Bring back the bucket, or give the node's keys the rights to list and delete. Give each node its own"
+                    + " `node.id`."),
+    WAL_COPY_RECOVERY_FAILING(
+            "wal-copy-recovery-failing",
+            "Batches of an earlier start are only at `processing.wal.copy.url`, and cannot be read or sent. They stay"
+                    + " there, and the node tries again.",
+            "Bring back the bucket, the endpoint or the output that the alarm names. To give the batches up, delete"
+                    + " the directory that it names."),
     WAL_DAMAGED(
             "wal-damaged",
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",

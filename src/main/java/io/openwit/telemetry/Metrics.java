@@ -254,6 +254,7 @@ public final class Metrics {
             "Milliseconds from the arrival of a batch at the WAL until it is durable")
             .classicUpperBounds(0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10000)
             .register(registry);
+    public final WalCopyMetrics walCopy = new WalCopyMetrics(this);
     public final Histogram walForceSeconds = seconds(
             "openwit_wal_force_seconds",
             "Duration of one force (fsync) of the WAL");

@@ -29,6 +29,11 @@ public enum Stage {
             MemberRole.INGEST,
             "One force (fsync) of the WAL. Each traced batch in it gets this span.",
             SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCHES),
+    COPY(
+            MemberRole.INGEST,
+            "From a force until the copy of the WAL has its batches; only with `processing.wal.copy.url`. Each traced"
+                    + " batch in it gets this span.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN),
     PLAN(
             MemberRole.INGEST,
             "The handoff turns a batch of the WAL into Flight messages, without its duplicate rows.",

@@ -18,7 +18,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
@@ -220,6 +222,20 @@ public final class Wal implements AutoCloseable {
         return new WalPosition(segments.oldest(true));
     }
 
+    /// A start of the node. The epoch alone may repeat after a restore.
+    public record StartName(long epoch, int incarnation) {}
+
+    /// Where the last segment of each start ends, as far as the WAL has a file of it. A WAL that was restored from a
+    /// backup has only the beginning of a start.
+    public Map<StartName, WalPosition> ends() {
+        Map<StartName, WalPosition> ends = new HashMap<>();
+        for (Segment segment : segments.oldestFirst()) {
+            SegmentHeader header = segment.header();
+            ends.put(new StartName(header.epoch(), header.incarnation()), new WalPosition(segment.end()));
+        }
+        return ends;
+    }
+
     public WalClock clock() {
         return clock;
     }
@@ -295,15 +311,17 @@ public final class Wal implements AutoCloseable {
     /// Writes the entries as one group, in their order. They are durable when [#force] has returned.
     ///
     /// @param stamp from [#stamp], later than that of the previous group
+    /// @return the position behind the last entry
     /// @throws WalFullException there is no room; the entries count as not written, and the caller may append again
     /// @throws IOException the write failed; this WAL refuses all further writes
-    public void append(WalClock.Stamp stamp, List<Entry> entries) throws IOException {
+    public WalPosition append(WalClock.Stamp stamp, List<Entry> entries) throws IOException {
         long position = writer.append(stamp, entries) + GroupHeader.BYTES;
         for (Entry entry : entries) {
             long end = position + entry.bytes();
             onAppend.batch(position, end, entry.header.rows() - entry.duplicates, stamp.arrivalNanos());
             position = end;
         }
+        return new WalPosition(position);
     }
 
     /// Sets the one listener that [#append] tells of each batch, before any follower can read the batch.

@@ -1,0 +1,141 @@
+package io.openwit.node;
+
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.disk.Disk;
+import io.openwit.handoff.Destination;
+import io.openwit.ingest.IngestNode;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.wal.Follower;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalPosition;
+import io.openwit.walcopy.CopyFollower;
+import io.openwit.walcopy.CopyPlace;
+import io.openwit.walcopy.CopyRecipients;
+import io.openwit.walcopy.CopyRecovery;
+import io.openwit.walcopy.CopySweeper;
+import io.openwit.walcopy.Grace;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.logging.Logger;
+
+/// The copy of the WAL at `processing.wal.copy.url`, with its three threads.
+final class CopyComponent {
+    private static final Logger LOG = Logger.getLogger(CopyComponent.class.getName());
+    private static final String SWEEPER = "copy-sweeper";
+    private static final String RECOVERY = "copy-recovery";
+
+    /// How long a stop waits for the last object, and for threads whose work the next start repeats.
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
+
+    private static final long LOOK_NANOS = 5_000_000L;
+
+    private final Wiring wiring;
+    private final Follower follower;
+    private final CopyFollower copy;
+    private final RecoveringNode recovering;
+    private final CopyRecovery recovery;
+    private final CopySweeper sweeper;
+
+    /// What the copy needs from the rest of the process.
+    ///
+    /// @param oldestLanding as in [Grace]
+    record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestLanding) {}
+
+    /// Lets a later start with the key begin at the backlog of that time.
+    static void switchOff(Disk disk, Wal wal) throws IOException {
+        if (disk.exists(wal.followers().path(CopyFollower.NAME))) {
+            wal.followers().forget(CopyFollower.NAME);
+            LOG.warning("the WAL has no copy any more, because processing.wal.copy.url is not set; the objects of"
+                    + " earlier starts stay until you delete them");
+        }
+    }
+
+    /// Makes the node's answers wait for the copy. Call this before the writer's first step.
+    CopyComponent(
+            Wiring wiring, Disk disk, Surroundings around, IngestNode node, Optional<HandoffComponent> handoff,
+            OutputsComponent outputs)
+            throws IOException {
+        this.wiring = wiring;
+        Wal wal = node.wal();
+        ObjectUrl url = wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow().resolve(node.node().value());
+        CopyRecipients recipients = new CopyRecipients(
+                handoff.map(HandoffComponent::endpoints).orElse(List.of()),
+                frame -> handoff.flatMap(storage -> storage.endpointOf(frame)).map(Destination::name).orElse(""),
+                handoff.map(HandoffComponent::followers).orElse(List.of()).stream()
+                        .<LongSupplier>map(each -> each::doneBytes)
+                        .toList(),
+                outputs.positions());
+        wal.followers().begin(CopyFollower.NAME, new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
+        follower = wal.follower(CopyFollower.NAME, true);
+        copy = new CopyFollower(
+                new CopyPlace(url, node.epoch(), node.incarnation()), around.store, follower, recipients,
+                node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
+                wiring.telemetry());
+        recovering = new RecoveringNode(wiring, disk, wal, handoff, outputs);
+        recovery =
+                new CopyRecovery(around.store, recovering, wiring.virtualThreads(), wiring.clocks(), wiring.telemetry());
+        Grace grace = new Grace(Duration.ofSeconds(wiring.get(ConfigKeys.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
+        sweeper = new CopySweeper(
+                around.store, copy, recovery, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
+                wiring.telemetry());
+        if (handoff.isPresent() && FlightEndpoints.isStorageInside(wiring.config())
+                && !LakeRules.isOn(wiring.config())) {
+            LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"
+                    + " processing.wal.copy.keep_seconds; set lake.warehouse or archive.url to save the others");
+        }
+    }
+
+    Follower follower() {
+        return follower;
+    }
+
+    CopyRecovery recovery() {
+        return recovery;
+    }
+
+    CopySweeper sweeper() {
+        return sweeper;
+    }
+
+    void start() {
+        wiring.loops().start(CopyFollower.NAME, copy);
+    }
+
+    /// Called when the start cannot fail any more, because these threads delete the objects of earlier starts.
+    void replacePredecessor() {
+        wiring.loops().start(SWEEPER, sweeper);
+        wiring.loops().start(RECOVERY, recovery);
+    }
+
+    /// Stores how far the outputs have come, and ends the threads. Call this when the followers have caught up.
+    ///
+    /// @return whether the thread that reads the WAL has ended
+    boolean stop() throws IOException {
+        sweeper.stop();
+        recovery.stop();
+        long end = wiring.clocks().monotonicNanos()
+                + Math.min(STOP_LIMIT.toNanos(), wiring.stopWatch().timeToFlush().toNanos());
+        while (follower.lagBytes() == 0 && !copy.flush() && wiring.clocks().monotonicNanos() - end < 0) {
+            wiring.clocks().pause(LOOK_NANOS);
+        }
+        boolean hasEnded = wiring.loops().stop(CopyFollower.NAME, wiring.stopTimeout());
+        if (hasEnded) {
+            follower.commit();
+        }
+        Duration limit = Collections.min(List.of(STOP_LIMIT.dividedBy(2), wiring.stopTimeout()));
+        wiring.loops().stop(SWEEPER, limit);
+        if (wiring.loops().stop(RECOVERY, limit)) {
+            recovering.close();
+        }
+        return hasEnded;
+    }
+}

@@ -1,0 +1,98 @@
+package io.openwit.node;
+
+import io.openwit.disk.Disk;
+import io.openwit.handoff.AnsweredBatches;
+import io.openwit.handoff.Destination;
+import io.openwit.model.Erased;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalPosition;
+import io.openwit.walcopy.CopyPlace;
+import io.openwit.walcopy.CopyRecovery;
+import io.openwit.walcopy.CopyTarget;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Leads the recovery from the copy of the WAL to this node's endpoints, outputs and dead letters. Owned by the thread
+/// of the recovery.
+///
+/// ```
+/// DATA_DIR/wal-copy/NAME.answered    the batches that the output NAME has taken, so that a restart repeats none
+/// ```
+final class RecoveringNode implements CopyRecovery.Node, Closeable {
+    private final Disk disk;
+    private final Path directory;
+    private final Erased erased;
+    private final Optional<HandoffComponent> handoff;
+    private final OutputsComponent outputs;
+
+    /// Taken at the start, before the WAL drops any file.
+    private final Map<Wal.StartName, WalPosition> ends;
+
+    private final Map<String, AnsweredBatches> answered = new HashMap<>();
+    private boolean mayHaveFiles = true;
+
+    RecoveringNode(Wiring wiring, Disk disk, Wal wal, Optional<HandoffComponent> handoff, OutputsComponent outputs) {
+        this.disk = disk;
+        this.handoff = handoff;
+        this.outputs = outputs;
+        directory = wiring.directory().resolve("wal-copy");
+        erased = wal.erased();
+        ends = wal.ends();
+    }
+
+    @Override
+    public long keptOf(CopyPlace start) {
+        return ends.getOrDefault(new Wal.StartName(start.epoch(), start.incarnation()), WalPosition.BEGINNING).bytes();
+    }
+
+    @Override
+    public Erased erased() {
+        return erased;
+    }
+
+    @Override
+    public CopyTarget endpoint(Destination earlier) {
+        return handoff.map(storage -> storage.replayTo(earlier))
+                .orElseGet(() -> CopyTarget.closed("handoff.enabled is false"));
+    }
+
+    @Override
+    public CopyTarget output(String name) throws IOException {
+        Optional<CopyTarget> target = outputs.replayTo(name);
+        if (target.isEmpty()) {
+            return CopyTarget.closed("the configuration has no output with this name");
+        }
+        AnsweredBatches known = answered.get(name);
+        if (known == null) {
+            mayHaveFiles = true;
+            disk.createDirectories(directory);
+            known = AnsweredBatches.open(disk, directory.resolve(name + ".answered"), "output " + name);
+            answered.put(name, known);
+        }
+        return target.get().remembering(known);
+    }
+
+    @Override
+    public void forgetAnswers() throws IOException {
+        close();
+        if (mayHaveFiles && disk.exists(directory)) {
+            for (String name : disk.list(directory)) {
+                disk.delete(directory.resolve(name));
+            }
+        }
+        mayHaveFiles = false;
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (String name : List.copyOf(answered.keySet())) {
+            Objects.requireNonNull(answered.remove(name)).close();
+        }
+    }
+}

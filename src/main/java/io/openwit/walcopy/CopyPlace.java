@@ -1,0 +1,39 @@
+package io.openwit.walcopy;
+
+import io.openwit.objects.ObjectUrl;
+import java.util.HexFormat;
+import java.util.Locale;
+
+/// The directory with the objects of one start of a node. No start writes into that of another, except to delete it.
+///
+/// ```
+/// URL/n1/1798369200-5e0f93aa/      node, epoch and incarnation
+///   000000000042                   objects, numbered from 1 without gaps
+///   from-000000000040              an empty mark: the objects below this number are not needed, and may be gone
+/// ```
+///
+/// @param node the directory of all starts of the node
+public record CopyPlace(ObjectUrl node, long epoch, int incarnation) {
+    static final String MARK = "from-";
+
+    /// The name of the directory.
+    String name() {
+        return epoch + "-" + HexFormat.of().toHexDigits(incarnation);
+    }
+
+    public ObjectUrl url() {
+        return node.resolve(name());
+    }
+
+    ObjectUrl object(long number) {
+        return url().resolve(digits(number));
+    }
+
+    ObjectUrl mark(long floor) {
+        return url().resolve(MARK + digits(floor));
+    }
+
+    private static String digits(long number) {
+        return String.format(Locale.ROOT, "%012d", number);
+    }
+}

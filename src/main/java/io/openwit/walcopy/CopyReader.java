@@ -1,0 +1,120 @@
+package io.openwit.walcopy;
+
+import io.openwit.objects.ObjectStore;
+import io.openwit.walcopy.CopyFormat.Content;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+
+/// Reads the objects of one start in their order, and finds those that are damaged or missing. Owned by one thread.
+final class CopyReader {
+    /// The most objects that are downloaded at the same time.
+    static final int READ_AHEAD = 4;
+
+    private final ObjectStore store;
+    private final Executor executor;
+    private final CopiedStart start;
+    private final Optional<CopyHead> head;
+
+    /// Takes what a reader finds.
+    interface Visitor {
+        void batch(CopiedBatch batch) throws IOException, InterruptedException;
+
+        void damaged(String line);
+
+        /// Nothing more can be had of the objects before this number.
+        void passed(long number) throws IOException, InterruptedException;
+    }
+
+    private record Download(long number, FutureTask<Optional<Content>> content) {}
+
+    /// Reads the newest head.
+    CopyReader(ObjectStore store, Executor executor, CopiedStart start) throws IOException {
+        this.store = store;
+        this.executor = executor;
+        this.start = start;
+        Optional<CopyHead> newest = Optional.empty();
+        for (long number = start.previous(start.end());
+                newest.isEmpty() && number >= start.floor();
+                number = start.previous(number)) {
+            newest = download(number, false).flatMap(Content::head);
+        }
+        head = newest;
+    }
+
+    CopiedStart start() {
+        return start;
+    }
+
+    /// The newest head that is intact; empty if there is none.
+    Optional<CopyHead> head() {
+        return head;
+    }
+
+    /// Reads the objects from a number on.
+    void read(long first, Visitor visitor) throws IOException, InterruptedException {
+        long expected = Math.max(first, start.floor());
+        long next = start.next(expected);
+        boolean isUnbroken = true;
+        ArrayDeque<Download> downloads = new ArrayDeque<>();
+        while (next < start.end() || !downloads.isEmpty()) {
+            for (; next < start.end() && downloads.size() < READ_AHEAD; next = start.next(next + 1)) {
+                downloads.add(begin(next));
+            }
+            Download download = downloads.remove();
+            Optional<Content> content = StoreCalls.await(download.content);
+            isUnbroken &= passMissing(expected, content.isPresent() ? download.number : download.number + 1, visitor);
+            expected = download.number + 1;
+            for (CopiedBatch batch : content.map(Content::batches).orElse(List.of())) {
+                visitor.batch(batch);
+            }
+            for (String damage : content.map(Content::damages).orElse(List.of())) {
+                visitor.damaged(start.place().object(download.number) + " is damaged: " + damage);
+            }
+            if (isUnbroken) {
+                visitor.passed(expected);
+            }
+        }
+    }
+
+    /// Reports the objects of a range that the start has had, unless they were deleted on purpose.
+    ///
+    /// @return false if one of them may never have been uploaded, and so may still come
+    private boolean passMissing(long first, long end, Visitor visitor) throws IOException {
+        long confirmedEnd = Math.min(end, head.map(CopyHead::copied).orElse(0L) + 1);
+        if (first < confirmedEnd) {
+            // A running node may have deleted them, or stored them behind the listing's back.
+            CopiedStart present = start.listAgain(store);
+            long from = Math.max(first, present.floor());
+            if (present.next(from) < Math.min(confirmedEnd, present.end())) {
+                throw new IOException(start.place().url() + " has changed while it was listed");
+            }
+            if (from < confirmedEnd && from < present.end()) {
+                long more = confirmedEnd - from - 1;
+                visitor.damaged(start.place().object(from) + " is missing"
+                        + (more > 0 ? ", and so are the next " + more + " objects" : ""));
+            }
+        }
+        return first >= end || end <= confirmedEnd;
+    }
+
+    private Download begin(long number) {
+        Download download = new Download(number, new FutureTask<>(() -> download(number, true)));
+        executor.execute(download.content);
+        return download;
+    }
+
+    /// @return empty if the object is gone
+    private Optional<Content> download(long number, boolean withBatches) throws IOException {
+        try (InputStream in = store.read(start.place().object(number), 0)) {
+            return Optional.of(CopyFormat.read(in, start.place(), number, withBatches));
+        } catch (NoSuchFileException _) {
+            return Optional.empty();
+        }
+    }
+}

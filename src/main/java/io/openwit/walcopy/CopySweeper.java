@@ -1,0 +1,253 @@
+package io.openwit.walcopy;
+
+import io.openwit.model.Backoff;
+import io.openwit.model.Clocks;
+import io.openwit.model.Stepper;
+import io.openwit.model.Wakeup;
+import io.openwit.objects.ObjectContent;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.telemetry.Alarm;
+import io.openwit.telemetry.Telemetry;
+import io.openwit.wal.WalPosition;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/// Lists the node's objects, and deletes those that no recipient can need after their [Grace].
+///
+/// A mark is stored before the objects below it are deleted, so that a replay can tell them from missing ones. An
+/// earlier start goes as a whole, when the [CopyRecovery] has delivered it, the recipients have passed the batches that
+/// the WAL had at this start, and its listing has not changed during the grace. Its mark goes one grace later, because
+/// a process that was replaced may still finish an upload.
+///
+/// Owned by the thread that steps it, except for the methods that say otherwise.
+public final class CopySweeper implements Stepper {
+    /// The most objects that are deleted at the same time.
+    private static final int MAX_DELETIONS = 8;
+
+    /// The most moments that wait for the end of their grace. A further one replaces the last.
+    private static final int MAX_MOMENTS = 64;
+
+    private static final long HURRIED_NANOS = 500_000_000L;
+
+    /// Sweeps that have failed for this long raise the alarm.
+    private static final long ALARM_NANOS = 60_000_000_000L;
+
+    private static final String LATER_START = "later start";
+
+    private final ObjectStore store;
+    private final CopyFollower follower;
+    private final CopyRecovery recovery;
+    private final WalPosition walEnd;
+    private final Grace grace;
+    private final Executor executor;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Wakeup wakeup = new Wakeup();
+
+    private final ArrayDeque<Moment> moments = new ArrayDeque<>();
+    private long floor = 1;
+    private final Map<CopyPlace, Settled> settled = new HashMap<>();
+
+    /// An erasure waits until the earlier starts are gone, and the objects of this one before this number.
+    private final AtomicLong unwantedEnd = new AtomicLong();
+
+    /// The same number for what the last listing has found gone; 0 while an earlier start has objects.
+    private volatile long goneEnd;
+
+    private long lastSweepNanos;
+    private boolean hasSwept;
+    private int failures;
+    private long failingSinceNanos;
+    private volatile boolean isStopped;
+
+    /// No recipient has needed the objects of this start below `floor` since `nanos`.
+    private record Moment(long floor, long nanos) {}
+
+    /// No recipient has needed an earlier start with this listing since `nanos`.
+    private record Settled(CopiedStart start, long nanos) {}
+
+    /// @param walEnd where the WAL ended at this start
+    /// @param executor runs the deletions
+    public CopySweeper(
+            ObjectStore store,
+            CopyFollower follower,
+            CopyRecovery recovery,
+            WalPosition walEnd,
+            Grace grace,
+            Executor executor,
+            Clocks clocks,
+            Telemetry telemetry) {
+        this.store = store;
+        this.follower = follower;
+        this.recovery = recovery;
+        this.walEnd = walEnd;
+        this.grace = grace;
+        this.executor = executor;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+    }
+
+    /// Has all objects that are stored by now deleted as early as possible, for an erasure. Thread-safe.
+    ///
+    /// @return gives what is left of them, in words; empty when they are gone
+    public Supplier<Optional<String>> dropStored() {
+        long end = follower.storedEnd();
+        unwantedEnd.accumulateAndGet(end, Math::max);
+        wakeup.wake();
+        return () -> goneEnd >= end
+                ? Optional.empty()
+                : Optional.of("the earlier objects in " + follower.place().node() + " are not deleted yet");
+    }
+
+    /// Ends a sweep after its current deletions. Thread-safe.
+    public void stop() {
+        isStopped = true;
+    }
+
+    @Override
+    public boolean step() {
+        long now = clocks.monotonicNanos();
+        if (isStopped || nanosUntilSweep(now) > 0) {
+            return false;
+        }
+        try {
+            sweep();
+            failures = 0;
+            telemetry.alarms().clear(Alarm.WAL_COPY_NOT_SWEPT);
+        } catch (IOException e) {
+            failingSinceNanos = failures++ == 0 ? now : failingSinceNanos;
+            if (now - failingSinceNanos >= ALARM_NANOS) {
+                telemetry.alarms().raise(Alarm.WAL_COPY_NOT_SWEPT, String.valueOf(e.getMessage()));
+            }
+        }
+        hasSwept = true;
+        lastSweepNanos = clocks.monotonicNanos();
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+
+    private long nanosUntilSweep(long now) {
+        long usual = isHurried() ? HURRIED_NANOS : grace.sweepNanos();
+        long pause = failures > 0 ? Backoff.USUAL.pauseNanos(failures) : usual;
+        return hasSwept ? pause - (now - lastSweepNanos) : 0;
+    }
+
+    private boolean isHurried() {
+        return unwantedEnd.get() > goneEnd;
+    }
+
+    private void sweep() throws IOException {
+        CopyPlace place = follower.place();
+        passMoments();
+        long storedEnd = follower.storedEnd();
+        List<CopiedStart> starts = CopiedStart.list(store, place.node());
+        telemetry.metrics().walCopy.objects.set(starts.stream().mapToLong(CopiedStart::objects).sum());
+        telemetry.metrics().walCopy.objectBytes.set(starts.stream().mapToLong(CopiedStart::bytes).sum());
+        Optional<CopiedStart> own = starts.stream().filter(start -> start.place().equals(place)).findFirst();
+        List<CopiedStart> earlier = starts.stream()
+                .filter(start -> !start.place().equals(place) && start.place().epoch() <= place.epoch())
+                .toList();
+        recovery.found(earlier);
+        reportLater(starts);
+        boolean hasEarlier = earlier.stream().anyMatch(start -> start.objects() > 0);
+        goneEnd = hasEarlier ? 0 : own.map(start -> start.hasObjectsBefore(storedEnd) ? start.next(0) : storedEnd)
+                .orElse(storedEnd);
+        if (own.isPresent()) {
+            deleteBefore(own.get(), floor);
+        }
+        settled.keySet().retainAll(earlier.stream().map(CopiedStart::place).toList());
+        for (CopiedStart start : earlier) {
+            sweepEarlier(start);
+        }
+    }
+
+    /// Raises [#floor] to the last moment whose grace is over.
+    private void passMoments() {
+        long needed = follower.firstNeeded();
+        // Read after the position, so that a landing file with these batches was opened before this time.
+        long now = clocks.monotonicNanos();
+        if (needed > (moments.isEmpty() ? floor : moments.getLast().floor)) {
+            if (moments.size() == MAX_MOMENTS) {
+                moments.removeLast();
+            }
+            moments.add(new Moment(needed, now));
+        }
+        while (!moments.isEmpty() && grace.isOver(moments.getFirst().nanos, now, floor < unwantedEnd.get())) {
+            floor = moments.removeFirst().floor;
+        }
+    }
+
+    private void sweepEarlier(CopiedStart start) throws IOException {
+        if (!recovery.isDelivered(start) || !follower.isPassed(walEnd)) {
+            settled.remove(start.place());
+            return;
+        }
+        long now = clocks.monotonicNanos();
+        Settled since = settled.merge(
+                start.place(), new Settled(start, now), (known, fresh) -> known.start.equals(start) ? known : fresh);
+        if (start.objects() == 0) {
+            if (grace.isOver(since.nanos, now, false)) {
+                deleteAll(start.marks().stream().map(start.place()::mark).iterator());
+            }
+        } else if (start.end() == start.floor() || grace.isOver(since.nanos, now, isHurried())) {
+            deleteBefore(start, start.end());
+        }
+    }
+
+    private void reportLater(List<CopiedStart> starts) {
+        CopyPlace own = follower.place();
+        Optional<CopyPlace> later = starts.stream()
+                .filter(start -> start.place().epoch() > own.epoch() && start.objects() > 0)
+                .map(CopiedStart::place)
+                .findFirst();
+        later.ifPresentOrElse(
+                place -> telemetry.alarms().raise(Alarm.WAL_COPY_NOT_SWEPT, LATER_START, place.url()
+                        + " belongs to a later start than this one, so this node neither sends nor deletes it; if no"
+                        + " other process has this node.id, send it with `openwit wal replay " + own.node()
+                        + "`, and delete it"),
+                () -> telemetry.alarms().clear(Alarm.WAL_COPY_NOT_SWEPT, LATER_START));
+    }
+
+    private void deleteBefore(CopiedStart start, long end) throws IOException {
+        CopyPlace place = start.place();
+        if (end > start.floor()) {
+            store.put(place.mark(end), ObjectContent.of(new byte[0]));
+        }
+        deleteAll(Stream.concat(
+                LongStream.iterate(start.next(0), number -> number < Math.min(end, start.end()),
+                        number -> start.next(number + 1)).mapToObj(place::object),
+                start.marks().headSet(end, false).stream().map(place::mark)).iterator());
+    }
+
+    private void deleteAll(Iterator<ObjectUrl> objects) throws IOException {
+        ArrayDeque<FutureTask<Boolean>> running = new ArrayDeque<>();
+        while (objects.hasNext() && !isStopped || !running.isEmpty()) {
+            if (objects.hasNext() && !isStopped && running.size() < MAX_DELETIONS) {
+                ObjectUrl object = objects.next();
+                running.add(new FutureTask<>(() -> {
+                    store.delete(object);
+                    return true;
+                }));
+                executor.execute(running.getLast());
+            } else {
+                var _ = StoreCalls.await(running.remove());
+            }
+        }
+    }
+}
