@@ -53,13 +53,18 @@ final class WalCommand extends CommandGroup {
         CommandSpec spec;
 
         @Parameters(paramLabel = "DIR", description = "The data directory of a node, or its subdirectory wal.")
-        Path directory;
+        String source;
+
+        Path directory() {
+            return Path.of(source);
+        }
 
         /// @return the exit code
         abstract int read(WalVerifier wal) throws CommandException, ConfigException, IOException, InterruptedException;
 
         @Override
-        public final Integer call() throws CommandException, ConfigException, InterruptedException {
+        public Integer call() throws CommandException, ConfigException, InterruptedException {
+            Path directory = directory();
             if (!Files.isDirectory(directory)) {
                 throw CommandException.usage(
                         directory + " is not a directory: give a node's data directory, or its subdirectory wal");
@@ -81,7 +86,7 @@ final class WalCommand extends CommandGroup {
         }
 
         final CommandException noWal() {
-            return CommandException.failed("there is no WAL in " + directory);
+            return CommandException.failed("there is no WAL in " + directory());
         }
     }
 
@@ -111,7 +116,7 @@ final class WalCommand extends CommandGroup {
             Report report;
             try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "verifying", Unit.BYTES)) {
                 bar.expect(wal::fileBytes);
-                report = new WalVerifier(bar.countingReads(new FileDisk()), directory).verify();
+                report = new WalVerifier(bar.countingReads(new FileDisk()), directory()).verify();
             }
             int exitCode = print(report);
             if (exitCode == ExitCode.DONE) {
@@ -178,7 +183,7 @@ final class WalCommand extends CommandGroup {
                 throw noWal();
             }
             if (selection.batch().isPresent() && oldest.isPresent() && !dump.batchFound()) {
-                throw CommandException.failed("batch " + batch + " is not among the rows of " + directory
+                throw CommandException.failed("batch " + batch + " is not among the rows of " + directory()
                         + ", which begin at position " + oldest.get() + ":"
                         + " older rows are in the archive and in storage");
             }

@@ -14,6 +14,7 @@ import io.openwit.handoff.OutputResender;
 import io.openwit.handoff.StorageDebt;
 import io.openwit.handoff.WalReplay;
 import io.openwit.handoff.flight.FlightResender;
+import io.openwit.objects.ObjectStore;
 import io.openwit.output.LostRecipients;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputDebt;
@@ -49,7 +50,9 @@ import picocli.CommandLine.Option;
             "Sends the batches that a lost node still owes to storage, each with its own id, or to one output.",
             "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has, so"
                     + " the command may be interrupted and repeated. An OTLP backend stores them again, unless --state"
-                    + " is given. Exit code 1 if anything could not be delivered."
+                    + " is given. Exit code 1 if anything could not be delivered.",
+            "DIR may also be processing.wal.copy.url with the name of the node: s3://BUCKET/PATH/NODE or"
+                    + " file:///PATH/NODE. That node may be running."
         })
 final class WalReplayCommand extends WalCommand.Reading {
     @Option(
@@ -110,11 +113,42 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     @Override
+    public Integer call() throws CommandException, ConfigException, InterruptedException {
+        if (!source.contains("://")) {
+            return super.call();
+        }
+        Optional<OutputConfig> output = outputOptions.read(spec, true);
+        Map<Destination, HandoffConfig> configs = configs();
+        try (ObjectStore store = outputOptions.objects()) {
+            CopyReplaying copy = new CopyReplaying(store, source, spec.commandLine());
+            try (AnsweredBatches before = answeredBefore(output.map(WalReplayCommand::key).orElse(key(configs)))) {
+                boolean isComplete = output.isPresent()
+                        ? copy.toOutput(output.get(), Optional.ofNullable(before))
+                        : copy.toStorage(configs, Optional.ofNullable(before));
+                if (before != null && isComplete) {
+                    before.remove();
+                }
+                return isComplete ? ExitCode.DONE : ExitCode.FAILED;
+            }
+        } catch (IOException e) {
+            throw CommandException.failed("--state: " + e.getMessage(), e);
+        }
+    }
+
+    private static String key(OutputConfig output) {
+        return "output " + output.keyOf(output.selection(), "replay");
+    }
+
+    private static String key(Map<Destination, HandoffConfig> configs) {
+        return configs.keySet().stream().map(Destination::toString).collect(Collectors.joining(" "));
+    }
+
+    @Override
     int read(WalVerifier wal) throws CommandException, ConfigException, IOException, InterruptedException {
         Optional<OutputConfig> output = outputOptions.read(spec);
         Map<Destination, HandoffConfig> configs = configs();
         if (wal.isOpen()) {
-            throw CommandException.usage("the node of " + directory + " is running, and sends its batches itself");
+            throw CommandException.usage("the node of " + directory() + " is running, and sends its batches itself");
         }
         if (!Wal.isIn(disk, wal.directory()) && wal.followers().isEmpty()) {
             throw noWal();
@@ -125,7 +159,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         if (output.isPresent()) {
             isComplete = toOutput(wal, recipients, output.get());
             if (recipients.isStorageOwed()) {
-                tell("also owed: storage; send its batches with `openwit wal replay " + directory + " --endpoint …`");
+                tell("also owed: storage; send its batches with `openwit wal replay " + directory() + " --endpoint …`");
             }
         } else if (recipients.hasOnlyOutputs()) {
             spec.commandLine().getOut().println(
@@ -137,7 +171,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         owed.stream()
                 .filter(name -> !output.map(OutputConfig::name).equals(Optional.of(name)))
                 .forEach(name -> tell("also owed: output " + name + "; send its batches with `openwit wal replay "
-                        + directory + " --output " + name + " --config FILE`"));
+                        + directory() + " --output " + name + " --config FILE`"));
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
@@ -148,14 +182,14 @@ final class WalReplayCommand extends WalCommand.Reading {
         String name = output.name();
         SortedSet<String> known = recipients.outputs();
         if (!known.contains(name)) {
-            throw CommandException.usage("the node of " + directory + " had no output " + name
+            throw CommandException.usage("the node of " + directory() + " had no output " + name
                     + (known.isEmpty() ? "" : ", only " + String.join(", ", known)));
         }
         OutputDirectory files = recipients.directory(name);
         warnOfRepeats(recipients, output, files);
         WalPosition first = recipients.position(name);
         WalReplay.Counts counts;
-        try (AnsweredBatches before = answeredBefore("output " + output.keyOf(output.selection(), "replay"))) {
+        try (AnsweredBatches before = answeredBefore(key(output))) {
             OutputResender connection = OutputOptions.connect(output, output.selection());
             OutputDebt debt = new OutputDebt(output, files, first, connection);
             try (ProgressBar bar = openBar();
@@ -195,12 +229,11 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     private boolean toStorage(WalVerifier wal, Map<Destination, HandoffConfig> configs)
             throws CommandException, IOException, InterruptedException {
-        String names = configs.keySet().stream().map(Destination::toString).collect(Collectors.joining(" "));
         StorageDebt.Connector connector = to -> new FlightResender(requireNonNull(configs.get(to)), clocks);
         ProgressBar bar = openBar();
         Printer printer = new Printer(bar);
         try (bar;
-                AnsweredBatches before = answeredBefore(names);
+                AnsweredBatches before = answeredBefore(key(configs));
                 WalReplay replay = new WalReplay(
                         wal, new StorageDebt(disk, wal, List.copyOf(configs.keySet()), connector, printer::undelivered),
                         Optional.ofNullable(before), printer)) {

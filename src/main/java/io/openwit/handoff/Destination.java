@@ -29,7 +29,7 @@ public record Destination(String name, FlightEndpoint endpoint) {
     }
 
     /// Whether this is the other endpoint, by its name or by its address.
-    public boolean standsFor(Destination other) {
+    boolean standsFor(Destination other) {
         return name.equals(other.name) || endpoint.isAt(other.endpoint);
     }
 

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /// Divides the [OwedBatches] of a lost node among the endpoints that an operator names. Owned by one thread.
 public final class StorageDebt implements ReplayDebt {
@@ -78,8 +77,7 @@ public final class StorageDebt implements ReplayDebt {
     @Override
     public Optional<Resender> connectionFor(StoredBatch batch) {
         Destination owner = owed.owedTo(batch).orElseThrow();
-        Optional<Destination> to = first(each -> each.name().equals(owner.name()))
-                .or(() -> first(each -> oneTakesAll || each.standsFor(owner)));
+        Optional<Destination> to = choose(List.copyOf(connections.keySet()), owner, oneTakesAll);
         if (to.isEmpty() && unnamed.add(owner)) {
             undelivered.accept("the batches of the node's endpoint " + owner + " are not sent: add --endpoint "
                     + owner.name() + "=grpc://HOST:PORT");
@@ -87,7 +85,18 @@ public final class StorageDebt implements ReplayDebt {
         return to.map(connections::get);
     }
 
-    private Optional<Destination> first(Predicate<Destination> fits) {
-        return connections.keySet().stream().filter(fits).findFirst();
+    /// The one of an operator's endpoints that gets the batches of a node's endpoint, by the rule of the constructor.
+    ///
+    /// @param ofNode all endpoints of the node
+    public static Optional<Destination> choose(List<Destination> named, Destination owner, List<Destination> ofNode) {
+        boolean oneTakesAll =
+                named.size() == 1 && (ofNode.size() == 1 || ofNode.stream().noneMatch(named.getFirst()::standsFor));
+        return choose(named, owner, oneTakesAll);
+    }
+
+    /// The endpoint with the name of `owner`, or else the one with its address.
+    public static Optional<Destination> choose(List<Destination> named, Destination owner, boolean oneTakesAll) {
+        return named.stream().filter(each -> each.name().equals(owner.name())).findFirst()
+                .or(() -> named.stream().filter(each -> oneTakesAll || each.standsFor(owner)).findFirst());
     }
 }

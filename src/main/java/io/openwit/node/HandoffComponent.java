@@ -11,6 +11,7 @@ import io.openwit.handoff.EndpointHistory;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.Handoff;
 import io.openwit.handoff.HandoffConfig;
+import io.openwit.handoff.StorageDebt;
 import io.openwit.handoff.StorageInside;
 import io.openwit.handoff.flight.EpochNotice;
 import io.openwit.handoff.flight.FlightResender;
@@ -214,9 +215,7 @@ final class HandoffComponent {
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     CopyTarget replayTo(Destination earlier) {
-        Destination to = endpoints().stream().filter(each -> each.name().equals(earlier.name())).findFirst()
-                .or(() -> endpoints().stream().filter(earlier::standsFor).findFirst())
-                .orElse(earlier);
+        Destination to = StorageDebt.choose(endpoints(), earlier, false).orElse(earlier);
         return CopyTarget.of(
                 Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
                 CopyTarget.RefusedRows.keptIn(letters.letters()));

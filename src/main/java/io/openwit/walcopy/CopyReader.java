@@ -56,6 +56,25 @@ final class CopyReader {
         return head;
     }
 
+    /// The damage of a start that has objects, but no intact head.
+    Optional<String> whyNoHead() throws IOException {
+        if (head.isPresent() || start.end() == start.floor()) {
+            return Optional.empty();
+        }
+        CopiedStart present = start.listAgain(store);
+        if (present.end() == present.floor()) {
+            return Optional.empty();
+        }
+        if (!present.equals(start)) {
+            throw changed();
+        }
+        return Optional.of("no object in " + start.place().url() + " has an intact head; all their batches are lost");
+    }
+
+    private IOException changed() {
+        return new IOException(start.place().url() + " has changed while it was read; try again");
+    }
+
     /// Reads the objects from a number on.
     void read(long first, Visitor visitor) throws IOException, InterruptedException {
         long expected = Math.max(first, start.floor());
@@ -88,11 +107,11 @@ final class CopyReader {
     private boolean passMissing(long first, long end, Visitor visitor) throws IOException {
         long confirmedEnd = Math.min(end, head.map(CopyHead::copied).orElse(0L) + 1);
         if (first < confirmedEnd) {
-            // A running node may have deleted them, or stored them behind the listing's back.
+            // A running node may have deleted them, or stored them during the listing.
             CopiedStart present = start.listAgain(store);
             long from = Math.max(first, present.floor());
             if (present.next(from) < Math.min(confirmedEnd, present.end())) {
-                throw new IOException(start.place().url() + " has changed while it was listed");
+                throw changed();
             }
             if (from < confirmedEnd && from < present.end()) {
                 long more = confirmedEnd - from - 1;

@@ -177,6 +177,7 @@ public final class CopyRecovery implements Stepper {
         CopyReader reader;
         try {
             reader = new CopyReader(store, executor, start);
+            reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
         } catch (IOException e) {
             whyNot.add(place.url() + " may have batches that this node lacks: " + e.getMessage());
             return;
@@ -195,27 +196,9 @@ public final class CopyRecovery implements Stepper {
                     whyNot.add("the batches in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
                 }
             }
-        } else if (!hasNoHead(start, whyNot)) {
-            return;
         }
         if (whyNot.size() == before) {
             sent.put(place, start);
-        }
-    }
-
-    /// Reports the damage of a start without an intact head.
-    ///
-    /// @return false if the listing was out of date
-    private boolean hasNoHead(CopiedStart start, List<String> whyNot) {
-        try {
-            boolean isCurrent = start.listAgain(store).equals(start);
-            if (isCurrent) {
-                noteDamage(start.place(), "no object in " + start.place().url() + " has an intact head");
-            }
-            return isCurrent;
-        } catch (IOException e) {
-            whyNot.add(String.valueOf(e.getMessage()));
-            return false;
         }
     }
 
@@ -262,6 +245,11 @@ public final class CopyRecovery implements Stepper {
             batches++;
             rows += answeredRows;
             telemetry.metrics().walCopy.replayedRows.inc(answeredRows);
+        }
+
+        @Override
+        public void refused(String why) {
+            LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + why);
         }
 
         @Override

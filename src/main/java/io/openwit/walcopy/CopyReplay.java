@@ -45,10 +45,15 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
         /// The recipient has taken a batch, or had it already.
         void answered(int rows);
 
+        /// A batch is left out, because the recipient has taken it in an earlier replay.
+        default void answeredBefore() {}
+
+        void refused(String why);
+
         void damaged(String line);
 
         /// Nothing is owed of the objects before this number.
-        void reached(long number) throws InterruptedException;
+        default void reached(long number) throws InterruptedException {}
     }
 
     /// @param rows those that the recipient lacks
@@ -76,8 +81,11 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
     @Override
     public void batch(CopiedBatch batch) throws IOException, InterruptedException {
         Selection selection = target.selection();
-        boolean isAnswered = target.answered().filter(before -> before.contains(batch.id())).isPresent();
-        if (!isOwed.test(batch) || !selection.takes(batch.tenant(), batch.signal()) || isAnswered) {
+        if (!isOwed.test(batch) || !selection.takes(batch.tenant(), batch.signal())) {
+            return;
+        }
+        if (target.answered().filter(before -> before.contains(batch.id())).isPresent()) {
+            listener.answeredBefore();
             return;
         }
         try {
@@ -147,9 +155,11 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
         if (connection != null) {
             connection.awaitAnswers();
             for (Sent refused : unanswered.values()) {
-                if (target.refusals().take(letterOf(refused, connection.endpoint()), refused.rows.sealed())) {
+                BatchLetter letter = letterOf(refused, connection.endpoint());
+                if (target.refusals().take(letter, refused.rows.sealed())) {
                     noteAnswered(refused.batch.id());
                 }
+                listener.refused(letter.reason());
             }
         }
         unanswered.clear();

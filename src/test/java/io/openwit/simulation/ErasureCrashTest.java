@@ -250,7 +250,7 @@ class ErasureCrashTest {
             Errands archiving = new Errands("archive", archive);
             Errands lander = new Errands("lander", storage.lander);
             Errands keeper = new Errands("keeper", storage.keeper);
-            WalEraser walEraser = new WalEraser(ingest.node(), writer);
+            WalEraser walEraser = new WalEraser(ingest.node(), writer, Optional.empty());
             erasures.cutAt(walEraser);
             erasures.add(walEraser);
             erasures.add(ArchiveEraser.of(disk, ARCHIVE, archive, archiving));
