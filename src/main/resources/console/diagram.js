@@ -6,7 +6,7 @@ import {bar} from './parts.js';
 import {link} from './route.js';
 
 const DOORS = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
-const FOLLOWERS = {handoff: 'Handoff', archive: 'Archive', metastore: 'Metastore'};
+const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Handoff', archive: 'Archive', metastore: 'Metastore'};
 
 /** A follower with a younger backlog only waits for its next round. */
 export const BEHIND_SECONDS = 2;
@@ -71,6 +71,23 @@ export class Diagram {
   }
 }
 
+const isCopy = follower => follower.kind === 'copy';
+
+function followerStage(follower) {
+  return {
+    id: follower.name,
+    title: followerTitle(follower),
+    rate: follower.rows_per_second,
+    load: follower.load,
+    href: link('backlog'),
+    isFailing: follower.failing,
+    detail:
+      follower.failing || follower.age_seconds >= BEHIND_SECONDS
+        ? `${format.short(follower.lag_rows)} waiting for ${format.duration(follower.age_seconds)}`
+        : 'up to date',
+  };
+}
+
 function columnsOf({doors, rates, gateway, wal, followers, storage}) {
   return [
     [
@@ -110,24 +127,12 @@ function columnsOf({doors, rates, gateway, wal, followers, storage}) {
               href: link('backlog'),
               detail: `holds ${format.bytes(wal.used_bytes)}`,
             },
+            // Answers wait for the copy, so it stands with the WAL.
+            ...followers.filter(isCopy).map(followerStage),
           ]
         : [],
     ],
-    [
-      'Follow',
-      followers.map(follower => ({
-        id: follower.name,
-        title: followerTitle(follower),
-        rate: follower.rows_per_second,
-        load: follower.load,
-        href: link('backlog'),
-        isFailing: follower.failing,
-        detail:
-          follower.failing || follower.age_seconds >= BEHIND_SECONDS
-            ? `${format.short(follower.lag_rows)} waiting for ${format.duration(follower.age_seconds)}`
-            : 'up to date',
-      })),
-    ],
+    ['Follow', followers.filter(follower => !isCopy(follower)).map(followerStage)],
     [
       'Store',
       storage
@@ -151,7 +156,7 @@ function edgesOf({doors, wal, followers}) {
   return [
     ...doors.map(door => ({from: `door:${door.name}`, to: 'gateway', rate: door.rows_per_second})),
     {from: 'gateway', to: 'wal', rate: wal?.rows_per_second},
-    ...followers.map(follower => follow('wal', follower.name, follower)),
+    ...followers.filter(follower => !isCopy(follower)).map(follower => follow('wal', follower.name, follower)),
     ...followers
       .filter(follower => follower.kind === 'handoff')
       .map(follower => follow(follower.name, 'storage', follower)),

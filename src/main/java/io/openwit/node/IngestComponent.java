@@ -42,6 +42,7 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.LostSectors;
 import io.openwit.wal.Wal;
 import io.openwit.walcopy.AfterRecovery;
+import io.openwit.walcopy.CopyFollower;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -372,9 +373,11 @@ final class IngestComponent {
         return followers.stream().mapToLong(Follower::lagBytes).max().orElse(0);
     }
 
-    /// The followers for the console, the handoffs first.
+    /// The followers for the console, in the order of their kinds.
     List<FollowerPart> followerParts() {
         List<FollowerPart> parts = new ArrayList<>();
+        wiring.get(ConfigKeys.WAL_COPY_URL)
+                .ifPresent(url -> parts.add(new FollowerPart(CopyFollower.NAME, Kind.COPY, url.toString(), true)));
         handoff.ifPresent(storage -> storage.forEachEndpoint((to, _, follower) -> parts
                 .add(new FollowerPart(follower.name(), Kind.HANDOFF, to.endpoint().toString(), true))));
         parts.addAll(outputs.followerParts());

@@ -14,6 +14,7 @@ import io.openwit.admin.console.flow.FlowVerdict.Grade;
 import io.openwit.admin.console.flow.FollowerPart.Kind;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Metrics;
+import io.openwit.walcopy.CopyFollower;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -65,7 +66,8 @@ final class Bottleneck {
 
     static FlowVerdict of(FlowFigures flow) {
         Bottleneck rules = new Bottleneck(flow);
-        return rules.failing(true)
+        return rules.lateCopy()
+                .or(() -> rules.failing(true))
                 .or(rules::storageThatCannotWrite)
                 .or(() -> rules.slow(true).filter(verdict -> verdict.level() == Grade.BAD))
                 .or(rules::fullWal)
@@ -82,6 +84,13 @@ final class Bottleneck {
                 .or(rules::rejections)
                 .or(rules::clientMistakes)
                 .orElseGet(rules::calm);
+    }
+
+    /// The copy holds up every answer, whatever the stages behind it do.
+    private Optional<FlowVerdict> lateCopy() {
+        return stands(Alarm.WAL_COPY_FAILING)
+                ? verdict(Grade.BAD, "The copy of the WAL is behind, so " + RETRY + ".", CopyFollower.NAME)
+                : Optional.empty();
     }
 
     /// @param isVital whether to look at the followers that can fill the WAL, or at the others

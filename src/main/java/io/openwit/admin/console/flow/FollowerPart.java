@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record FollowerPart(String name, Kind kind, @Nullable String target, boolean holdsWal) {
     /// The kinds of followers, in the order in which they are shown.
     public enum Kind {
+        COPY,
         HANDOFF,
         OUTPUT,
         ARCHIVE,
@@ -30,6 +31,7 @@ public record FollowerPart(String name, Kind kind, @Nullable String target, bool
     /// The alarm that says why this follower stands still; empty if there is none.
     Optional<Alarm> failure(Alarms alarms) {
         List<Alarm> own = switch (kind) {
+            case COPY -> List.of(Alarm.WAL_COPY_FAILING);
             case HANDOFF -> List.of(Alarm.STALE_SENDER, Alarm.HANDOFF_CANNOT_READ, Alarm.STORAGE_UNREACHABLE,
                     Alarm.STORAGE_SLOW, Alarm.BATCH_REFUSED);
             case OUTPUT -> List.of(Alarm.HANDOFF_CANNOT_READ, Alarm.OUTPUT_FAILING, Alarm.BATCH_REFUSED);
@@ -39,7 +41,7 @@ public record FollowerPart(String name, Kind kind, @Nullable String target, bool
         String subject = switch (kind) {
             case HANDOFF -> String.valueOf(target);
             case OUTPUT -> outputName();
-            case ARCHIVE, METASTORE -> "";
+            case COPY, ARCHIVE, METASTORE -> "";
         };
         return own.stream().filter(alarm -> alarms.isRaised(alarm, subject)).findFirst();
     }
@@ -48,6 +50,7 @@ public record FollowerPart(String name, Kind kind, @Nullable String target, bool
     String receiver() {
         return switch (kind) {
             case HANDOFF -> name.equals(Destination.ONLY) ? "Storage" : "Storage at " + target;
+            case COPY -> "The copy of the WAL";
             case OUTPUT -> "Output " + outputName();
             case ARCHIVE -> "The archive";
             case METASTORE -> "Postgres";
