@@ -178,6 +178,11 @@ processing:
   wal:
     # whether rows are forced to the disk before the answer; with false, a power cut loses acknowledged rows
     sync_on_write: true
+    copy:
+      # s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that
+      url: ""
+      # how long the copy keeps a batch after storage and all outputs have answered it
+      keep_seconds: 600
     # bytes of one file of the short-term WAL; a multiple of 4096
     segment_bytes: 128MiB
     # largest size of the short-term WAL; requests are throttled when it is full; by default half of the volume

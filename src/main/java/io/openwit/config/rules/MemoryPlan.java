@@ -45,8 +45,13 @@ public record MemoryPlan(
     /// The embedded Postgres is a process of its own, but shares the memory of a container.
     private static final long POSTGRES_BYTES = 64 * MIB;
 
-    /// The classes and code of Iceberg and of the SDK of S3, which the archive may use too: twice what was measured.
+    /// The classes and code of Iceberg and of the SDK of S3, which the archive and the WAL may use too: twice what was
+    /// measured.
     private static final long LAKE_BYTES = 48 * MIB;
+
+    /// The copy of the WAL: 32 MiB for its uploads, and as much for the objects that a recovery reads and sends.
+    private static final long COPY_HEAP_BYTES = 64 * MIB;
+
     private static final long LEAST_HEAP_BYTES = 256 * MIB;
     private static final long LEAST_SQL_BYTES = 192 * MIB;
     private static final long USUAL_SQL_BYTES = 512 * MIB;
@@ -85,7 +90,8 @@ public record MemoryPlan(
         if (hasStorage) {
             parts.put("sql", sql);
         }
-        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ConfigKeys.ARCHIVE_URL).isPresent()) {
+        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ConfigKeys.ARCHIVE_URL).isPresent()
+                || copyBytes(config) > 0) {
             parts.put("lake", LAKE_BYTES);
         }
         // A larger heap than planned was set with -Xmx. It must not take the memory of the dedup windows.
@@ -154,7 +160,12 @@ public record MemoryPlan(
     }
 
     private static long plannedHeapBytes(Config config, OptionalLong container) {
-        return heapBytes(config, sharedBytes(config, container), OutputMemory.heapBytes(config));
+        return heapBytes(config, sharedBytes(config, container), OutputMemory.heapBytes(config) + copyBytes(config));
+    }
+
+    private static long copyBytes(Config config) {
+        boolean isOn = config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() && config.get(ConfigKeys.WAL_COPY_URL).isPresent();
+        return isOn ? COPY_HEAP_BYTES : 0;
     }
 
     /// Somewhat less than half of the memory, or a quarter if storage needs its own share.
