@@ -44,6 +44,7 @@ final class CopyComponent {
     private final RecoveringNode recovering;
     private final CopyRecovery recovery;
     private final CopySweeper sweeper;
+    private boolean hasRecoveryEnded;
 
     /// What the copy needs from the rest of the process.
     ///
@@ -119,7 +120,7 @@ final class CopyComponent {
     /// Stores how far the outputs have come, and ends the threads. Call this when the followers have caught up.
     ///
     /// @return whether the thread that reads the WAL has ended
-    boolean stop() throws IOException {
+    boolean stop() {
         sweeper.stop();
         recovery.stop();
         long end = wiring.clocks().monotonicNanos()
@@ -128,14 +129,17 @@ final class CopyComponent {
             wiring.clocks().pause(LOOK_NANOS);
         }
         boolean hasEnded = wiring.loops().stop(CopyFollower.NAME, wiring.stopTimeout());
-        if (hasEnded) {
-            follower.commit();
-        }
         Duration limit = Collections.min(List.of(STOP_LIMIT.dividedBy(2), wiring.stopTimeout()));
         wiring.loops().stop(SWEEPER, limit);
-        if (wiring.loops().stop(RECOVERY, limit)) {
+        hasRecoveryEnded = wiring.loops().stop(RECOVERY, limit);
+        return hasEnded;
+    }
+
+    /// Call this when [#stop] has returned true.
+    void close() throws IOException {
+        follower.commit();
+        if (hasRecoveryEnded) {
             recovering.close();
         }
-        return hasEnded;
     }
 }

@@ -452,6 +452,9 @@ final class IngestComponent {
             handoff.get().close();
         }
         outputs.close();
+        if (copy.isPresent()) {
+            copy.get().close();
+        }
         if (archive.isPresent()) {
             archive.get().close();
         }
