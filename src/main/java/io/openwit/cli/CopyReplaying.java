@@ -54,8 +54,9 @@ final class CopyReplaying implements LostCopy.Listener {
         }
     }
 
+    /// Sends to storage, and returns whether it has everything.
+    ///
     /// @param answered the batches of earlier runs
-    /// @return whether storage has everything
     boolean toStorage(Map<Destination, HandoffConfig> configs, Optional<AnsweredBatches> answered)
             throws InterruptedException {
         if (!copy.hasEndpoints() && !copy.outputs().isEmpty()) {
@@ -75,11 +76,12 @@ final class CopyReplaying implements LostCopy.Listener {
         return isComplete;
     }
 
-    /// @return whether the output has everything
+    /// Sends to one output, and returns whether it has everything.
     boolean toOutput(OutputConfig output, Optional<AnsweredBatches> answered)
             throws CommandException, InterruptedException {
         Set<String> known = copy.outputs().keySet();
-        if (!known.isEmpty() && !known.contains(output.name()) || known.isEmpty() && copy.hasEndpoints()) {
+        // Without any head, nothing is known about the outputs, and nothing is owed to them.
+        if (!known.contains(output.name()) && (copy.hasEndpoints() || !known.isEmpty())) {
             throw CommandException.usage("the node of " + source + " had no output " + output.name()
                     + (known.isEmpty() ? "" : ", only " + String.join(", ", known)));
         }

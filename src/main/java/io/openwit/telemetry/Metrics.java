@@ -45,7 +45,7 @@ public final class Metrics {
             new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
     private static final Label FOLLOWER =
             new Label("follower",
-                    "`archive`, `metastore`, `handoff`, `handoff.NAME` for one of several endpoints, or `output:NAME`");
+                    "`archive`, `copy`, `metastore`, `handoff`, `handoff.NAME` for one of several endpoints, or `output:NAME`");
     private static final Label OUTPUT = new Label("output", "the name of the output");
     private static final Label WINDOW = new Label("window", "`rows` or `requests`");
     private static final Label NODE = new Label("node", "HOST:PORT of the ingest node");

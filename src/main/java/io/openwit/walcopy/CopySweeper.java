@@ -157,8 +157,8 @@ public final class CopySweeper implements Stepper {
         passMoments();
         long storedEnd = follower.storedEnd();
         List<CopiedStart> starts = CopiedStart.list(store, place.node());
-        telemetry.metrics().walCopy.objects.set(starts.stream().mapToLong(CopiedStart::objects).sum());
-        telemetry.metrics().walCopy.objectBytes.set(starts.stream().mapToLong(CopiedStart::bytes).sum());
+        telemetry.metrics().walCopy.objects.set((double) starts.stream().mapToLong(CopiedStart::objects).sum());
+        telemetry.metrics().walCopy.objectBytes.set((double) starts.stream().mapToLong(CopiedStart::bytes).sum());
         Optional<CopiedStart> own = starts.stream().filter(start -> start.place().equals(place)).findFirst();
         List<CopiedStart> earlier = starts.stream()
                 .filter(start -> !start.place().equals(place) && start.place().epoch() <= place.epoch())
@@ -237,7 +237,7 @@ public final class CopySweeper implements Stepper {
 
     private void deleteAll(Iterator<ObjectUrl> objects) throws IOException {
         ArrayDeque<FutureTask<Boolean>> running = new ArrayDeque<>();
-        while (objects.hasNext() && !isStopped || !running.isEmpty()) {
+        while (!running.isEmpty() || (objects.hasNext() && !isStopped)) {
             if (objects.hasNext() && !isStopped && running.size() < MAX_DELETIONS) {
                 ObjectUrl object = objects.next();
                 running.add(new FutureTask<>(() -> {

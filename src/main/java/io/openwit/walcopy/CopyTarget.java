@@ -39,6 +39,8 @@ public record CopyTarget(
 
     /// Takes the rows that the recipient has refused.
     public interface RefusedRows {
+        /// Called once for each refused batch.
+        ///
         /// @param sealed dictionaries and a record batch
         /// @return whether the rows are kept elsewhere from now on, so that no later replay owes them
         /// @throws IOException the replay ends

@@ -22,6 +22,8 @@ public final class LostCopy {
     private final List<CopyReader> readers = new ArrayList<>();
     private final Clocks clocks;
 
+    /// The batches of a replay, by what has become of them.
+    ///
     /// @param damaged places that are damaged or missing
     /// @param failed recipients that may still lack batches, because they or the store have failed
     public record Counts(long answered, long answeredBefore, long refused, long damaged, long failed, long rows) {
@@ -42,6 +44,8 @@ public final class LostCopy {
 
     /// Chooses the way for the batches of an endpoint or an output; empty if they are left out.
     public interface Ways {
+        /// The way for one endpoint of a start.
+        ///
         /// @param all the endpoints of the same start
         default Optional<CopyTarget> toEndpoint(Destination endpoint, List<Destination> all) {
             return Optional.empty();
