@@ -35,8 +35,9 @@ public final class CopyWait {
     /// The position that the last answer which has timed out was waiting for.
     private long lateEnd;
 
-    /// Gives the answers, on any thread. It neither waits nor throws.
     interface Release {
+        /// Gives the answers, on any thread. It neither waits nor throws.
+        ///
         /// @param whyNot null if the copy has the batches
         void release(@Nullable String whyNot);
     }

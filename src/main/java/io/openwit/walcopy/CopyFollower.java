@@ -36,7 +36,7 @@ public final class CopyFollower implements Stepper {
     static final long GATHER_NANOS = 100_000_000L;
 
     /// No further batch is read while this many bytes wait for the store.
-    static final long MAX_BYTES = (long) Uploads.MAX_OBJECTS * OBJECT_BYTES;
+    static final long MAX_BYTES = (long) UploadWindow.MAX_OBJECTS * OBJECT_BYTES;
 
     /// After this time without batches, an object without any confirms the last one, and tells how far the outputs are.
     static final long NEWS_NANOS = 1_000_000_000L;
@@ -50,7 +50,7 @@ public final class CopyFollower implements Stepper {
     private final LongConsumer onCopied;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Uploads uploads;
+    private final UploadWindow uploads;
     private final ObjectEnds ends = new ObjectEnds();
     private final Wakeup uploadEnded = new Wakeup();
 
@@ -99,7 +99,7 @@ public final class CopyFollower implements Stepper {
         this.onCopied = onCopied;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        uploads = new Uploads(place, store, executor, this::wake, random, telemetry);
+        uploads = new UploadWindow(place, store, executor, this::wake, random, telemetry);
         readTo = follower.durable();
         long now = clocks.monotonicNanos();
         lastBegunNanos = now - GATHER_NANOS;
@@ -151,7 +151,7 @@ public final class CopyFollower implements Stepper {
         boolean hasMore = now - readRetryNanos >= 0 && work(now);
         uploads.send(now);
         onCopied.accept(follower.doneBytes());
-        telemetry.metrics().walCopy.bufferedBytes.set(uploads.bytes() + openBytes);
+        telemetry.metrics().walCopy.bufferedBytes.set((double) (uploads.bytes() + openBytes));
         isFlushed = isAsked && batches.isEmpty() && uploads.newest().isEmpty() && !hasNews();
         return hasMore;
     }
@@ -242,7 +242,7 @@ public final class CopyFollower implements Stepper {
     }
 
     private boolean hasNews() {
-        return hasUnconfirmed || lastBegun > 0 && !positionsInObjects().equals(toldPositions);
+        return hasUnconfirmed || (lastBegun > 0 && !positionsInObjects().equals(toldPositions));
     }
 
     private Map<String, Long> positionsInObjects() {

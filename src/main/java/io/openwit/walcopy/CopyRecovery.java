@@ -154,7 +154,7 @@ public final class CopyRecovery implements Stepper {
 
     private void forgetAllBut(List<CopiedStart> starts, List<String> whyNot) {
         Set<CopyPlace> places = starts.stream().map(CopiedStart::place).collect(Collectors.toSet());
-        for (CopyPlace place : damaged.keySet()) {
+        for (CopyPlace place : List.copyOf(damaged.keySet())) {
             if (!places.contains(place)) {
                 damaged.remove(place);
                 telemetry.alarms().clear(Alarm.WAL_COPY_DAMAGED, place.name());

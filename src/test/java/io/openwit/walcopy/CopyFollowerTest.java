@@ -73,7 +73,7 @@ class CopyFollowerTest {
         Call call = world.write("a");
         world.pack();
 
-        world.clocks.pass(Uploads.SECOND_ATTEMPT_NANOS);
+        world.clocks.pass(UploadWindow.SECOND_ATTEMPT_NANOS);
         world.copy.step();
         world.upload(1);
 
@@ -128,7 +128,7 @@ class CopyFollowerTest {
                 large.copy.step();
             }
 
-            assertThat(large.uploads).hasSize(Uploads.MAX_OBJECTS);
+            assertThat(large.uploads).hasSize(UploadWindow.MAX_OBJECTS);
             assertThat(large.telemetry.metrics().walCopy.bufferedBytes.get())
                     .isLessThan(CopyFollower.MAX_BYTES + 2.0 * batchBytes);
 

@@ -150,8 +150,9 @@ class CopySimulationTest {
         }
 
         private void changeFaults() {
+            List<Fate> faults = List.of(Fate.FAILS, Fate.LOSES_ANSWER, Fate.DELAYED);
             int failing = List.of(0, 0, 0, 3, 10).get(random.nextInt(5));
-            world.bucket.fate = () -> random.nextInt(10) < failing ? Fate.values()[1 + random.nextInt(3)] : Fate.DONE;
+            world.bucket.fate = () -> random.nextInt(10) < failing ? faults.get(random.nextInt(3)) : Fate.DONE;
             world.storage.isAway = random.nextInt(4) == 0;
             world.output.isAway = random.nextInt(4) == 0;
         }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// the same bytes, for as long as it takes.
 ///
 /// Owned by the thread of the [CopyFollower]. The attempts run on the executor.
-final class Uploads {
+final class UploadWindow {
     /// The most objects from the oldest unfinished one on.
     static final int MAX_OBJECTS = 8;
 
@@ -51,7 +51,7 @@ final class Uploads {
     private record Attempt(Upload upload, Optional<String> failure) {}
 
     /// @param news called by the executor's threads when an attempt has ended
-    Uploads(
+    UploadWindow(
             CopyPlace place, ObjectStore store, Executor executor, Runnable news, RandomGenerator random,
             Telemetry telemetry) {
         this.place = place;
@@ -159,7 +159,7 @@ final class Uploads {
             telemetry.alarms().clear(Alarm.WAL_COPY_FAILING);
         }
         isAlarmed = isLate;
-        if (oldest == null || !isLate && oldest.failures == 0) {
+        if (oldest == null || (!isLate && oldest.failures == 0)) {
             lastFailure = "";
         }
     }
