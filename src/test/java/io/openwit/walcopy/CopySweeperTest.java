@@ -60,6 +60,17 @@ class CopySweeperTest {
     }
 
     @Test
+    void objectOfAnEarlierStartStaysWhileTheWalHasItsBacklog() throws IOException {
+        world.storage.isAway = true;
+        world.crash();
+
+        world.run(HOUR);
+
+        assertThat(inBucket()).contains("a");
+        assertThat(world.bucket.keys()).anyMatch(key -> !key.contains(world.copy.place().name()));
+    }
+
+    @Test
     void objectStaysWhileAnOutputIsAway() throws IOException {
         world.output.isAway = true;
 
