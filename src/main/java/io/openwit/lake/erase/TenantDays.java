@@ -30,6 +30,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,6 +55,7 @@ public final class TenantDays implements Stepper {
     /// The pause after a pass has failed, or has met a file that needs the operator.
     private static final Duration RETRY = Duration.ofMinutes(1);
 
+    private static final Logger LOG = Logger.getLogger(TenantDays.class.getName());
     private static final String ALARM_KEY = "tenant days of ";
 
     private final Rewriter rewriter;
@@ -189,6 +191,11 @@ public final class TenantDays implements Stepper {
                 table, pass.snapshot, pass.queue,
                 live -> choice(pass.goal.dropped, Objects.requireNonNull(pass.days.get(live))),
                 "tenant = 'TENANT' AND batch_day < DATE 'FIRST KEPT DAY'");
+        long replaced = results.values().stream().filter(Result.Replaced.class::isInstance).count();
+        if (replaced > 0) {
+            LOG.info("retention has removed days of single tenants: table=" + table.signal().label() + " files="
+                    + replaced);
+        }
         try (UrlSet seen = pass.seen) {
             for (Map.Entry<Live, Result> each : results.entrySet()) {
                 seen.add(each.getKey().url());
