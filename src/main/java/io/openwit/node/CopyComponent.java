@@ -17,6 +17,7 @@ import io.openwit.walcopy.CopyRecipients;
 import io.openwit.walcopy.CopyRecovery;
 import io.openwit.walcopy.CopySweeper;
 import io.openwit.walcopy.Grace;
+import io.openwit.walcopy.KeptStarts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -52,7 +53,9 @@ final class CopyComponent {
     record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestLanding) {}
 
     /// Lets a later start with the key begin at the backlog of that time.
-    static void switchOff(Disk disk, Wal wal) throws IOException {
+    static void switchOff(Wiring wiring, Disk disk, Wal wal) throws IOException {
+        // A start without the key does not check this file against the WAL.
+        KeptStarts.forget(disk, RecoveringNode.keptStarts(wiring));
         if (disk.exists(wal.followers().path(CopyFollower.NAME))) {
             wal.followers().forget(CopyFollower.NAME);
             LOG.warning("the WAL has no copy any more, because processing.wal.copy.url is not set; the objects of"
@@ -81,7 +84,7 @@ final class CopyComponent {
                 new CopyPlace(url, node.epoch(), node.incarnation()), around.store, follower, recipients,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
                 wiring.telemetry());
-        recovering = new RecoveringNode(wiring, disk, wal, handoff, outputs);
+        recovering = new RecoveringNode(wiring, disk, wal, recipients.passed(), handoff, outputs);
         recovery =
                 new CopyRecovery(around.store, recovering, wiring.virtualThreads(), wiring.clocks(), wiring.telemetry());
         Grace grace = new Grace(Duration.ofSeconds(wiring.get(ConfigKeys.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);

@@ -221,7 +221,7 @@ final class IngestComponent {
                 : Optional.empty();
         copy.ifPresent(own -> followers.add(own.follower()));
         if (copy.isEmpty()) {
-            CopyComponent.switchOff(disk, wal);
+            CopyComponent.switchOff(wiring, disk, wal);
         }
         Follower toPostgres = wal.follower(METASTORE, false);
         followers.add(toPostgres);

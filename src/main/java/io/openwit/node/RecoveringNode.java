@@ -9,6 +9,7 @@ import io.openwit.wal.WalPosition;
 import io.openwit.walcopy.CopyPlace;
 import io.openwit.walcopy.CopyRecovery;
 import io.openwit.walcopy.CopyTarget;
+import io.openwit.walcopy.KeptStarts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,8 +24,11 @@ import java.util.Optional;
 ///
 /// ```
 /// DATA_DIR/wal-copy/NAME.answered    the batches that the output NAME has taken, so that a restart repeats none
+/// DATA_DIR/wal-copy/starts           see KeptStarts
 /// ```
 final class RecoveringNode implements CopyRecovery.Node, Closeable {
+    private static final String DIRECTORY = "wal-copy";
+
     private final Disk disk;
     private final Path directory;
     private final Erased erased;
@@ -37,13 +41,21 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
     private final Map<String, AnsweredBatches> answered = new HashMap<>();
     private boolean mayHaveFiles = true;
 
-    RecoveringNode(Wiring wiring, Disk disk, Wal wal, Optional<HandoffComponent> handoff, OutputsComponent outputs) {
+    /// @param passed the position before which no recipient needs a batch
+    RecoveringNode(
+            Wiring wiring, Disk disk, Wal wal, long passed, Optional<HandoffComponent> handoff,
+            OutputsComponent outputs)
+            throws IOException {
         this.disk = disk;
         this.handoff = handoff;
         this.outputs = outputs;
-        directory = wiring.directory().resolve("wal-copy");
+        directory = wiring.directory().resolve(DIRECTORY);
         erased = wal.erased();
-        ends = wal.ends();
+        ends = KeptStarts.update(disk, keptStarts(wiring), wal.ends(), Math.min(passed, wal.oldest().bytes()));
+    }
+
+    static Path keptStarts(Wiring wiring) {
+        return wiring.directory().resolve(DIRECTORY).resolve("starts");
     }
 
     @Override
