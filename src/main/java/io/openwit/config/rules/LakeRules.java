@@ -10,6 +10,7 @@ import io.openwit.config.Overrides;
 import io.openwit.config.Role;
 import io.openwit.lake.LakeConfig;
 import io.openwit.objects.BucketConfig;
+import io.openwit.objects.ObjectUrl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,6 +81,8 @@ public final class LakeRules {
             mistakes.add(config.where(ConfigKeys.ARCHIVE_URL)
                     + "archive.url needs archive.enabled, because the node copies its own archive there");
         }
+        mistakes.addAll(sharedWithCopy(config, ConfigKeys.ARCHIVE_URL));
+        mistakes.addAll(sharedWithCopy(config, ConfigKeys.LAKE_WAREHOUSE));
         if (!config.get(ConfigKeys.LAKE_NAMESPACE).matches(NAMESPACE)) {
             mistakes.add(config.where(ConfigKeys.LAKE_NAMESPACE)
                     + "lake.namespace may have only small letters, digits and _, and begins with no digit");
@@ -93,6 +96,15 @@ public final class LakeRules {
             mistakes.addAll(sizeLimits(config));
         }
         return mistakes;
+    }
+
+    /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
+    private static List<String> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
+        return config.get(ConfigKeys.WAL_COPY_URL).stream()
+                .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
+                .map(copy -> config.where(ConfigKeys.WAL_COPY_URL) + "processing.wal.copy.url needs a directory of its"
+                        + " own, such as " + copy.resolve("wal") + ", because " + copy + " also has " + other.name())
+                .toList();
     }
 
     private static List<String> sizeLimits(Config config) {

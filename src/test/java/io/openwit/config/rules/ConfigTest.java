@@ -101,6 +101,18 @@ class ConfigTest {
     }
 
     @Test
+    void copyOfTheWalNeedsADirectoryOfItsOwn() throws Exception {
+        String copy = "processing.wal.copy.url: s3://b/data/\n";
+
+        assertThat(mistakes(copy + "archive.url: s3://b/data\n"))
+                .singleElement().asString().contains("such as s3://b/data/wal", "also has archive.url");
+        assertThat(mistakes(copy + "lake.warehouse: s3://b/data/lake\n"))
+                .singleElement().asString().contains("also has lake.warehouse");
+        assertThat(read(copy + "archive.url: s3://b/data2\nlake.warehouse: s3://b\n").get(ConfigKeys.WAL_COPY_URL))
+                .isPresent();
+    }
+
+    @Test
     void storageOfALakeAnnouncesAnAddressThatOthersCanUse() throws Exception {
         String all = "lake.warehouse: file:///srv/lake\nstorage_node.flight.bind_addr: 0.0.0.0:9401\n"
                 + "security.allow_unauthenticated: true\n";
