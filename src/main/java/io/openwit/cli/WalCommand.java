@@ -64,6 +64,10 @@ final class WalCommand extends CommandGroup {
 
         @Override
         public Integer call() throws CommandException, ConfigException, InterruptedException {
+            if (source.contains("://")) {
+                throw CommandException.usage("only `wal replay` reads a copy of the WAL such as " + source
+                        + ": give a node's data directory, or its subdirectory wal");
+            }
             Path directory = directory();
             if (!Files.isDirectory(directory)) {
                 throw CommandException.usage(

@@ -77,6 +77,7 @@ class CommandsTest {
         Ended verify = Ended.openwit(directory, "wal", "verify", directory.resolve("ingest").toString());
         assertThat(ls.code()).as(ls.errors()).isZero();
         assertThat(ls.out()).contains(".wal");
+        assertThat(Ended.openwit(directory, "wal", "ls", "s3://b/wal/n1").errors()).contains("only `wal replay` reads");
         assertThat(verify.code()).as(verify.errors() + verify.out()).isZero();
 
         Ended dump = Ended.openwit(directory, "wal", "dump", "--tenant", "acme", "--signal", "logs", data.toString());
