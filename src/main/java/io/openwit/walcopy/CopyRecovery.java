@@ -140,11 +140,18 @@ public final class CopyRecovery implements Stepper {
         if (whyNot.isEmpty()) {
             failures = 0;
             telemetry.alarms().clear(Alarm.WAL_COPY_RECOVERY_FAILING);
-        } else if (!isStopped) {
+        } else {
             retryAtNanos = clocks.monotonicNanos() + BACKOFF.pauseNanos(failures++);
-            telemetry.alarms().raise(Alarm.WAL_COPY_RECOVERY_FAILING, whyNot.getFirst());
         }
         return false;
+    }
+
+    /// Raises the alarm at once, because the replays to the other recipients can take hours.
+    private void fail(List<String> whyNot, String why) {
+        whyNot.add(why);
+        if (!isStopped) {
+            telemetry.alarms().raise(Alarm.WAL_COPY_RECOVERY_FAILING, whyNot.getFirst());
+        }
     }
 
     @Override
@@ -167,7 +174,7 @@ public final class CopyRecovery implements Stepper {
                 node.forgetAnswers();
             }
         } catch (IOException e) {
-            whyNot.add("the record of the recovery cannot be deleted: " + e.getMessage());
+            fail(whyNot, "the record of the recovery cannot be deleted: " + e.getMessage());
         }
     }
 
@@ -179,7 +186,7 @@ public final class CopyRecovery implements Stepper {
             reader = new CopyReader(store, executor, start);
             reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
         } catch (IOException e) {
-            whyNot.add(place.url() + " may have batches that this node lacks: " + e.getMessage());
+            fail(whyNot, place.url() + " may have batches that this node lacks: " + e.getMessage());
             return;
         }
         int before = whyNot.size();
@@ -193,7 +200,7 @@ public final class CopyRecovery implements Stepper {
                 try {
                     replay(reader, debt, first, isLost);
                 } catch (IOException e) {
-                    whyNot.add("the batches in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
+                    fail(whyNot, "the batches in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
                 }
             }
         }

@@ -7,6 +7,7 @@ import io.openwit.model.Origin;
 import io.openwit.model.TenantId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -110,6 +111,22 @@ class CopyRecoveryTest {
         assertThat(world.output.rows()).containsExactly("a", "b", "c");
         assertThat(world.bucket.objects).isEmpty();
         assertThat(world.alarms()).isEmpty();
+    }
+
+    @Test
+    void failingStorageRaisesTheAlarmBeforeTheOutputHasItsRows() throws IOException {
+        acceptThree();
+        world.loseDisk();
+        world.storage.isAway = true;
+        List<String> alarms = new ArrayList<>();
+        world.output.refuses = _ -> {
+            alarms.add(world.alarms().getOrDefault("wal-copy-recovery-failing", "none"));
+            return false;
+        };
+
+        world.run(MINUTE);
+
+        assertThat(alarms).hasSize(3).allMatch(alarm -> alarm.contains("do not reach endpoint handoff"));
     }
 
     @Test
