@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.CutProxy;
 import io.openwit.metastore.SharedPostgres;
+import io.openwit.objects.ObjectContent;
 import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectStores;
 import io.openwit.objects.ObjectUrl;
@@ -48,6 +49,9 @@ final class CopiedNodes implements AutoCloseable {
         s3 = SharedS3.get();
         url = s3.newDirectory();
         store = new ObjectStores(s3.config(), new Metrics());
+        // A new server can hold up its second upload for seconds, while it adds volumes. With this one, that is the
+        // probe of a starting node, and not the upload of a request.
+        store.put(url.resolve("warm-up"), ObjectContent.of(new byte[1 << 16]));
         storage = Loads.open(directory.resolve("storage"));
         toBucket = new CutProxy(s3.port());
         toStorage = new CutProxy(storage.node.port());
