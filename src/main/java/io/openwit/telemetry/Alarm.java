@@ -491,7 +491,8 @@ public enum Alarm {
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit"
                     + " archive restore`, once for each endpoint, sends what the archive has. Then remove those"
-                    + " files."),
+                    + " files. With `processing.wal.copy.url`, run `./openwit wal replay URL/NODE` at once, before the"
+                    + " node deletes the objects."),
     WAL_END_MISSING(
             "wal-end-missing",
             "The WAL ends before a position that a follower had reached: its last segment is missing or was never"
@@ -525,7 +526,8 @@ public enum Alarm {
             "wal-segment-missing",
             "Another program has deleted a segment of the WAL.",
             "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each endpoint, sends"
-                    + " what the archive has.");
+                    + " what the archive has. With `processing.wal.copy.url`, run `./openwit wal replay URL/NODE` at"
+                    + " once, before the node deletes the objects.");
 
     private final String label;
     private final String placeholder;
