@@ -3,6 +3,7 @@ package io.openwit.objects;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,8 @@ import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.retry.RetryMode;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
@@ -189,9 +192,7 @@ final class Buckets implements ObjectStore {
     private synchronized S3Client client() {
         if (client == null) {
             S3ClientBuilder builder = S3Client.builder()
-                    .httpClientBuilder(UrlConnectionHttpClient.builder()
-                            .connectionTimeout(CONNECT_TIMEOUT)
-                            .socketTimeout(SILENCE_TIMEOUT))
+                    .httpClient(httpClient())
                     .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT).retryStrategy(RetryMode.STANDARD))
                     // Several stores with the API of S3 do not understand chunks with signatures.
                     .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
@@ -204,6 +205,27 @@ final class Buckets implements ObjectStore {
             client = builder.build();
         }
         return client;
+    }
+
+    /// Only the SDK's own connections follow a proxy of the environment, so they are used if there is one. The result
+    /// holds nothing that would have to be closed.
+    private static SdkHttpClient httpClient() {
+        if (ProxyConfiguration.builder().build().host() != null) {
+            return UrlConnectionHttpClient.builder()
+                    .connectionTimeout(CONNECT_TIMEOUT)
+                    .socketTimeout(SILENCE_TIMEOUT)
+                    .build();
+        }
+        return UrlConnectionHttpClient.create(uri -> {
+            try {
+                HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+                connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+                connection.setReadTimeout((int) SILENCE_TIMEOUT.toMillis());
+                return new BufferedConnection(connection);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     private AwsCredentialsProvider credentials() {

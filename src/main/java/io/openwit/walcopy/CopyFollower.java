@@ -12,7 +12,9 @@ import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import io.openwit.walcopy.CopyHead.OutputMark;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -52,12 +54,12 @@ public final class CopyFollower implements Stepper {
     private final Telemetry telemetry;
     private final UploadWindow uploads;
     private final ObjectEnds ends = new ObjectEnds();
+    private final Deque<byte[]> freeChunks = new ArrayDeque<>();
     private final Wakeup uploadEnded = new Wakeup();
 
     /// The batches of the next object.
-    private List<byte[]> pieces = new ArrayList<>();
+    private ObjectBuffer open = new ObjectBuffer(freeChunks);
     private List<Upload.Arrived> batches = new ArrayList<>();
-    private long openBytes;
 
     /// The position behind the last frame that was read, and behind the last one that was packed.
     private WalPosition readTo;
@@ -151,7 +153,7 @@ public final class CopyFollower implements Stepper {
         boolean hasMore = now - readRetryNanos >= 0 && work(now);
         uploads.send(now);
         onCopied.accept(follower.doneBytes());
-        telemetry.metrics().walCopy.bufferedBytes.set((double) (uploads.bytes() + openBytes));
+        telemetry.metrics().walCopy.bufferedBytes.set((double) (uploads.bytes() + open.bytes()));
         isFlushed = isAsked && batches.isEmpty() && uploads.newest().isEmpty() && !hasNews();
         return hasMore;
     }
@@ -193,7 +195,7 @@ public final class CopyFollower implements Stepper {
     }
 
     private boolean hasRoom() {
-        return openBytes < OBJECT_BYTES && uploads.bytes() + openBytes < MAX_BYTES;
+        return open.bytes() < OBJECT_BYTES && uploads.bytes() + open.bytes() < MAX_BYTES;
     }
 
     private boolean read() throws IOException {
@@ -217,10 +219,8 @@ public final class CopyFollower implements Stepper {
 
     private void add(Frame frame) throws IOException {
         if (!frame.headerOnly() && !frame.isErased()) {
-            byte[] piece = CopyFormat.encode(frame, recipients.endpointOf().apply(frame));
-            pieces.add(piece);
+            CopyFormat.encode(frame, recipients.endpointOf().apply(frame), open);
             batches.add(new Upload.Arrived(frame.id(), frame.arrivalNanos()));
-            openBytes += piece.length;
             packedTo = frame.end().bytes();
         }
         readTo = frame.end();
@@ -233,7 +233,7 @@ public final class CopyFollower implements Stepper {
     private long nanosUntilObject(long now) {
         long since = now - lastBegunNanos;
         if (!batches.isEmpty()) {
-            return openBytes >= OBJECT_BYTES ? 0 : Math.max(0, GATHER_NANOS - since);
+            return open.bytes() >= OBJECT_BYTES ? 0 : Math.max(0, GATHER_NANOS - since);
         }
         if (uploads.newest().isEmpty() && hasNews()) {
             return isFlushing ? 0 : Math.max(0, NEWS_NANOS - since);
@@ -257,17 +257,14 @@ public final class CopyFollower implements Stepper {
                 .map(each -> new OutputMark(each.getKey(), each.getValue(), ends.firstFrom(each.getValue())))
                 .toList();
         CopyHead head = new CopyHead(lastBegun + 1, lastStored, packedTo, recipients.endpoints(), outputs);
-        List<byte[]> object = new ArrayList<>(List.of(CopyFormat.encode(place, head, batches.size())));
-        object.addAll(pieces);
-        uploads.add(new Upload(head, object, batches, readTo, now));
+        uploads.add(new Upload(head, CopyFormat.encode(place, head, batches.size()), open, batches, readTo, now));
         lastBegun = head.number();
         toldPositions = positions;
         hasUnconfirmed = !batches.isEmpty();
         // A batch that follows an object without any does not wait.
         lastBegunNanos = hasUnconfirmed ? now : now - GATHER_NANOS;
-        pieces = new ArrayList<>();
+        open = new ObjectBuffer(freeChunks);
         batches = new ArrayList<>();
-        openBytes = 0;
     }
 
     @Override

@@ -80,20 +80,20 @@ final class CopyFormat {
                 out.writeLong(output.position());
                 out.writeLong(output.firstObject());
             }
-        }, 0).array();
+        }).array();
         return ByteBuffer.allocate(MAGIC.length + section.length).put(MAGIC).put(section).array();
     }
 
-    /// A batch with its rows.
+    /// Appends a batch with its rows, or nothing if this throws.
     ///
     /// @param endpoint as in [CopiedBatch]
-    static byte[] encode(Frame frame, String endpoint) throws IOException {
+    static void encode(Frame frame, String endpoint, ObjectBuffer into) throws IOException {
         ByteBuffer rows = frame.lentRows();
         BatchHeader header = frame.header();
         BitSet duplicates = frame.keep();
         duplicates.flip(0, header.rows());
         byte[] mask = duplicates.toByteArray();
-        return section(out -> {
+        into.add(section(out -> {
             out.writeUTF(frame.id().toString());
             out.writeUTF(frame.origin().map(Origin::toString).orElse(""));
             out.writeUTF(header.tenant().value());
@@ -106,18 +106,19 @@ final class CopyFormat {
             out.writeInt(rows.remaining());
             // Taken from the frame, so it also covers the way from the WAL into the object.
             out.writeInt(frame.rowsCrc32c());
-        }, rows.remaining()).put(rows.duplicate()).array();
+        }));
+        into.add(rows);
     }
 
-    /// @param room bytes that are left behind the section
-    private static ByteBuffer section(Fields fields, int room) throws IOException {
+    private static ByteBuffer section(Fields fields) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
         fields.write(new DataOutputStream(bytes));
         byte[] content = bytes.toByteArray();
-        return ByteBuffer.allocate(SECTION_HEAD_BYTES + content.length + room)
+        return ByteBuffer.allocate(SECTION_HEAD_BYTES + content.length)
                 .putInt(content.length)
                 .putInt(checksum(content))
-                .put(content);
+                .put(content)
+                .flip();
     }
 
     private static int checksum(byte[] bytes) {

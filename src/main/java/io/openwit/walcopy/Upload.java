@@ -3,9 +3,6 @@ package io.openwit.walcopy;
 import io.openwit.model.BatchId;
 import io.openwit.objects.ObjectContent;
 import io.openwit.wal.WalPosition;
-import java.io.ByteArrayInputStream;
-import java.io.SequenceInputStream;
-import java.util.Collections;
 import java.util.List;
 
 /// An object on its way to the store. Owned by the thread of the [CopyFollower]; its content never changes.
@@ -14,6 +11,7 @@ final class Upload {
     record Arrived(BatchId id, long arrivalNanos) {}
 
     final CopyHead head;
+    final ObjectBuffer body;
     final ObjectContent content;
     final List<Arrived> batches;
     final long begunNanos;
@@ -26,15 +24,13 @@ final class Upload {
     int failures;
     long nextAttemptNanos;
 
-    /// @param pieces the bytes of the object
-    Upload(CopyHead head, List<byte[]> pieces, List<Arrived> batches, WalPosition covers, long nowNanos) {
+    /// @param headBytes the encoded head
+    Upload(CopyHead head, byte[] headBytes, ObjectBuffer body, List<Arrived> batches, WalPosition covers, long nowNanos) {
         this.head = head;
         this.batches = batches;
         this.covers = covers;
-        content = new ObjectContent(
-                pieces.stream().mapToLong(piece -> piece.length).sum(),
-                () -> new SequenceInputStream(
-                        Collections.enumeration(pieces.stream().map(ByteArrayInputStream::new).toList())));
+        this.body = body;
+        content = body.behind(headBytes);
         begunNanos = nowNanos;
         nextAttemptNanos = nowNanos;
     }

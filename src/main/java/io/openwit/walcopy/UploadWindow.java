@@ -102,6 +102,7 @@ final class UploadWindow {
             }
             if (upload.isStored && upload.runningAttempts == 0) {
                 bytes -= upload.content.bytes();
+                upload.body.release();
             }
         }
     }
