@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// @param writer runs tasks between the groups of the WAL's writer
 /// @param copy empty without a copy of the WAL
 public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> copy)
-        implements Eraser, Erasures.Intake {
+        implements
+            Eraser,
+            Erasures.Intake {
     @Override
     public BatchId lastId() throws IOException {
         return writer.call(node.wal()::lastId);

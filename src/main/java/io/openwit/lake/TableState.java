@@ -33,7 +33,6 @@ public record TableState(
         }
     }
 
-
     /// @param maxPublishes limits the publishes whose files are listed; one more may be listed
     /// @throws LakeSetBackException the catalog or the ledger was set back
     static TableState read(Lake lake, Signal signal, int maxPublishes) throws IOException {

@@ -86,7 +86,8 @@ final class CopyComponent {
                 wiring.telemetry());
         recovering = new RecoveringNode(wiring, disk, wal, recipients.passed(), handoff, outputs);
         recovery =
-                new CopyRecovery(around.store, recovering, wiring.virtualThreads(), wiring.clocks(), wiring.telemetry());
+                new CopyRecovery(around.store, recovering, wiring.virtualThreads(), wiring.clocks(),
+                        wiring.telemetry());
         Grace grace = new Grace(Duration.ofSeconds(wiring.get(ConfigKeys.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
         sweeper = new CopySweeper(
                 around.store, copy, recovery, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),

@@ -293,7 +293,8 @@ final class IngestComponent {
     /// Rows that the copy of the WAL brings back are not lost.
     private void startLossWatches() {
         copy.ifPresent(CopyComponent::replacePredecessor);
-        UnaryOperator<Stepper> delay = watch -> copy.isEmpty() ? watch : new AfterRecovery(copy.get().recovery(), watch);
+        UnaryOperator<Stepper> delay =
+                watch -> copy.isEmpty() ? watch : new AfterRecovery(copy.get().recovery(), watch);
         losses.ifPresent(watch -> watch.start(delay));
         outputLosses.ifPresent(watch -> {
             copy.ifPresent(own -> watch.leaveOut(own.recovery()::hasDelivered));

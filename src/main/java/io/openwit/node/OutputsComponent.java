@@ -150,7 +150,8 @@ final class OutputsComponent {
             }
         };
         refused.takeFrom(handoff);
-        CopyTarget replay = CopyTarget.of(config.selection(), connector, CopyTarget.RefusedRows.keptIn(refused.letters()));
+        CopyTarget replay =
+                CopyTarget.of(config.selection(), connector, CopyTarget.RefusedRows.keptIn(refused.letters()));
         return new Running(config, directory, follower, handoff, replay);
     }
 

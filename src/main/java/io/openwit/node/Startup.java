@@ -254,7 +254,8 @@ final class Startup {
         Optional<CopyComponent.Surroundings> ofCopy = wiring.get(ConfigKeys.WAL_COPY_URL).isPresent()
                 ? Optional.of(new CopyComponent.Surroundings(
                         objects.open(ConfigKeys.WAL_COPY_URL),
-                        () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty())))
+                        () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos())
+                                .orElse(OptionalLong.empty())))
                 : Optional.empty();
         IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket, ofCopy);
         stops.add("ingest node", ingest::stop);

@@ -25,7 +25,8 @@ final class Upload {
     long nextAttemptNanos;
 
     /// @param headBytes the encoded head
-    Upload(CopyHead head, byte[] headBytes, ObjectBuffer body, List<Arrived> batches, WalPosition covers, long nowNanos) {
+    Upload(CopyHead head, byte[] headBytes, ObjectBuffer body, List<Arrived> batches, WalPosition covers,
+            long nowNanos) {
         this.head = head;
         this.batches = batches;
         this.covers = covers;

@@ -39,7 +39,8 @@ class CopySimulationTest {
         logs.setLevel(Level.OFF);
         long acknowledged = 0;
         try {
-            for (long seed : ONE_SEED >= 0 ? new long[] {ONE_SEED} : LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).toArray()) {
+            for (long seed : ONE_SEED >= 0 ? new long[] {ONE_SEED}
+                    : LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).toArray()) {
                 acknowledged += run(seed);
             }
         } finally {
@@ -119,7 +120,8 @@ class CopySimulationTest {
             Set<String> drawn = new LinkedHashSet<>();
             for (int count = 1 + random.nextInt(3); count > 0; count--) {
                 boolean isRepeat = !sent.isEmpty() && random.nextInt(3) == 0;
-                drawn.add(isRepeat ? sent.get(sent.size() - 1 - random.nextInt(Math.min(6, sent.size()))) : "row " + rows++);
+                drawn.add(isRepeat ? sent.get(sent.size() - 1 - random.nextInt(Math.min(6, sent.size())))
+                        : "row " + rows++);
             }
             return List.copyOf(drawn);
         }
@@ -133,7 +135,8 @@ class CopySimulationTest {
         /// Another node acknowledges the rows that this one recognises.
         private void ask() {
             List<String> batch = drawRows();
-            asked.put(world.node.recognise(TestBatches.logs(TenantId.DEFAULT, batch.toArray(String[]::new)).header()), batch);
+            asked.put(world.node.recognise(TestBatches.logs(TenantId.DEFAULT, batch.toArray(String[]::new)).header()),
+                    batch);
             world.node.stepWriter();
         }
 
@@ -188,7 +191,8 @@ class CopySimulationTest {
             waiting.keySet().removeIf(call -> call.outcome().isPresent());
             asked.forEach((answer, batch) -> {
                 RowMask known = answer.isDone() ? answer.resultNow().orElse(RowMask.NONE) : RowMask.NONE;
-                IntStream.range(0, batch.size()).filter(known::contains).mapToObj(batch::get).forEach(acknowledged::add);
+                IntStream.range(0, batch.size()).filter(known::contains).mapToObj(batch::get)
+                        .forEach(acknowledged::add);
             });
             asked.keySet().removeIf(Future::isDone);
             return acknowledged.size() > before;
@@ -220,7 +224,8 @@ class CopySimulationTest {
             }
             takeAnswers();
 
-            List<String> stored = world.storage.taken.stream().distinct().flatMap(batch -> batch.rows().stream()).toList();
+            List<String> stored =
+                    world.storage.taken.stream().distinct().flatMap(batch -> batch.rows().stream()).toList();
             assertThat(stored).as("the rows of the distinct batches").containsAll(acknowledged).doesNotHaveDuplicates();
             assertThat(world.output.rows()).containsAll(acknowledged);
             assertThat(waiting).as("batches without an answer").isEmpty();

@@ -164,7 +164,8 @@ public record MemoryPlan(
     }
 
     private static long copyBytes(Config config) {
-        boolean isOn = config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() && config.get(ConfigKeys.WAL_COPY_URL).isPresent();
+        boolean isOn =
+                config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() && config.get(ConfigKeys.WAL_COPY_URL).isPresent();
         return isOn ? COPY_HEAP_BYTES : 0;
     }
 
