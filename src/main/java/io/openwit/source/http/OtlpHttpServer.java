@@ -26,6 +26,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,7 @@ public final class OtlpHttpServer implements AutoCloseable {
     private volatile @Nullable EventLoopGroup acceptor;
 
     private volatile @Nullable Channel listening;
+    private final Set<Channel> open = ConcurrentHashMap.newKeySet();
 
     /// @param virtualThreads runs what is too slow for an event loop: dry runs, the decompression of large bodies, and
     ///     the computations of TLS handshakes
@@ -119,6 +122,8 @@ public final class OtlpHttpServer implements AutoCloseable {
                 ConnectionLoop loop = Objects.requireNonNull(byLoop.get(channel.eventLoop()));
                 ClientConnection client = new ClientConnection(channel, loop);
                 loop.add(client);
+                open.add(channel);
+                channel.closeFuture().addListener(_ -> open.remove(channel));
                 channel.config().setRecvByteBufAllocator(new ReadSizes());
                 client.open(tls);
             }
@@ -152,6 +157,12 @@ public final class OtlpHttpServer implements AutoCloseable {
         Channel socket = listening;
         if (socket != null && socket.isOpen()) {
             socket.close().awaitUninterruptibly(MAX_CLOSE_SECONDS, SECONDS);
+        }
+        // A loop that is told to end while it runs its tasks ends without closing its connections.
+        for (Channel channel : open) {
+            if (!channel.eventLoop().isShuttingDown()) {
+                channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
+            }
         }
         // The acceptor ends last, because it counts the connections that close.
         stop(loops);
