@@ -87,7 +87,7 @@ class CopyReplacementTest {
             awaitAlarm(node, "wal-copy-recovery-failing", "endpoint");
             soon().until(() -> backend.takenRows() >= nodes.sentRows());
             node.stop();
-            node.startAgain();
+            node.startOnNewPorts();
             nodes.assertKept("n1", objects);
             nodes.toStorage.mend();
             awaitEachRowOnceAndNoObject();
@@ -95,7 +95,7 @@ class CopyReplacementTest {
             awaitNoAlarm(node, "wal-copy");
 
             node.stop();
-            node.startAgain();
+            node.startOnNewPorts();
             assertStays(() -> assertThat(node.errors()).doesNotContain("rows-lost", "wal-copy-damaged"));
         }
     }
@@ -110,7 +110,7 @@ class CopyReplacementTest {
             assertSucceeded(Ended.openwit(directory, "backup", backup.toString(), "--data-dir", directory + "/n1"));
             nodes.send(node, 2);
             node.stop();
-            node.startAgain();
+            node.startOnNewPorts();
             nodes.send(node, 2);
             awaitPassed(node, "metastore");
         }
@@ -137,11 +137,11 @@ class CopyReplacementTest {
             node.stop();
             nodes.toStorage.mend();
             backend.answerWith(_ -> Answer.ok());
-            node.startAgain();
+            node.startOnNewPorts();
             deliver(node, 1);
             node.stop();
             node.settings.put(KEEP_SECONDS, "1");
-            node.startAgain();
+            node.startOnNewPorts();
 
             awaitEachRowOnceAndNoObject();
 
@@ -161,7 +161,7 @@ class CopyReplacementTest {
             node.stop();
             nodes.toStorage.mend();
             backend.answerWith(_ -> Answer.ok());
-            node.startAgain();
+            node.startOnNewPorts();
             Path wal = directory.resolve("n1/wal");
             soon().untilAsserted(() -> {
                 nodes.send(node, 1); // the WAL ages only when it writes
@@ -172,7 +172,7 @@ class CopyReplacementTest {
             // With such short windows, the retry of a slow request is among these rows.
             int taken = backend.takenRows();
             node.settings.put(KEEP_SECONDS, "1");
-            node.startAgain();
+            node.startOnNewPorts();
 
             soon().until(() -> nodes.objects("n1").isEmpty());
 
