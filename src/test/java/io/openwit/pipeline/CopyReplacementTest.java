@@ -15,6 +15,7 @@ import io.openwit.handoff.otlp.FakeBackend;
 import io.openwit.handoff.otlp.FakeBackend.Answer;
 import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.objects.ObjectUrl;
+import io.openwit.objects.SharedS3;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -186,7 +187,7 @@ class CopyReplacementTest {
     void aStandaloneNodeWithALakeGetsItsLandedRowsBack() throws Exception {
         Map<String, String> settings = nodes.settings("n1");
         settings.remove("handoff.flight.endpoint");
-        settings.put("lake.warehouse", nodes.url.resolve("lake").toString());
+        settings.put("lake.warehouse", SharedS3.get().newDirectory().toString());
         settings.put("lake.commit_seconds", "1");
         settings.put("storage_node.parquet.flush_seconds", "3600");
         settings.put(KEEP_SECONDS, "1");
