@@ -23,12 +23,19 @@ groups:
       - alert: OpenWitDataAtRisk
         expr: |
           (
-            openwit_alarm{alarm=~"wal-rows-lost|storage-rows-lost|output-rows-lost|kafka-records-lost|storage-set-back"}
-            or openwit_alarm{alarm=~"wal-damaged|wal-end-missing|wal-segment-missing|wal-poisoned|wal-keeper-failing"}
-            or openwit_alarm{alarm=~"storage-batch-damaged|storage-landing-damaged|storage-parquet-damaged"}
-            or openwit_alarm{alarm=~"storage-disk-failed|handoff-cannot-read|node-replaced|stale-sender"}
-            or openwit_alarm{alarm=~"wal-full|no-free-ingest-node"}
-            or openwit_alarm{alarm=~"kafka-unreachable|kafka-partition-stopped|kafka-dead-letters-full"}
+            # begin critical: generated from Alarm.java
+            openwit_alarm{alarm=~"gateway-of-another-release|handoff-cannot-read|http-connections-full"}
+            or openwit_alarm{alarm=~"kafka-dead-letters-full|kafka-partition-stopped|kafka-partition-unreadable"}
+            or openwit_alarm{alarm=~"kafka-records-lost|kafka-unreachable|lake-file-damaged"}
+            or openwit_alarm{alarm=~"lake-set-back|no-free-ingest-node|node-replaced"}
+            or openwit_alarm{alarm=~"output-rows-lost|postgres-refuses-node|stale-sender"}
+            or openwit_alarm{alarm=~"storage-batch-damaged|storage-batch-quarantined|storage-disk-failed"}
+            or openwit_alarm{alarm=~"storage-landing-damaged|storage-parquet-damaged|storage-rows-lost"}
+            or openwit_alarm{alarm=~"storage-set-back|wal-copy-damaged|wal-copy-failing"}
+            or openwit_alarm{alarm=~"wal-copy-recovery-failing|wal-copy-shared|wal-damaged"}
+            or openwit_alarm{alarm=~"wal-end-missing|wal-full|wal-keeper-failing"}
+            or openwit_alarm{alarm=~"wal-poisoned|wal-rows-lost|wal-segment-missing"}
+            # end
           ) == 1
         for: 2m
         keep_firing_for: 5m
@@ -63,10 +70,15 @@ groups:
           runbook_url: https://docs.openwit.example/monitoring.md#openwitclientsrefused
 
       - alert: OpenWitAlarm
-        # An alarm that OpenWitDataAtRisk reports is left out, and so is a node that is merely busy.
+        # An alarm that OpenWitDataAtRisk reports is left out, and so is one that merely informs.
         expr: |
-          openwit_alarm{alarm!="node-busy"} == 1
+          openwit_alarm == 1
           unless on (job, instance, alarm) ALERTS{alertname="OpenWitDataAtRisk"}
+          unless (
+            # begin info: generated from Alarm.java
+            openwit_alarm{alarm=~"node-busy"}
+            # end
+          )
         for: 15m
         keep_firing_for: 10m
         labels: {severity: warning}

@@ -35,7 +35,7 @@ class AlertLinksTest {
     void eachAlarmThatARuleNamesExists() throws IOException {
         String reference = Files.readString(Path.of("docs/reference/alarms.md"));
 
-        assertThat(String.join("|", inRules("alarm(?:=~|!=)\"([^\"]+)\"")).split("\\|"))
+        assertThat(String.join("|", inRules("alarm=~\"([^\"]+)\"")).split("\\|"))
                 .isNotEmpty()
                 .allMatch(alarm -> reference.contains("\n| `" + alarm + "` |"));
     }

@@ -6,6 +6,7 @@ import io.openwit.telemetry.Alarm;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /// The alarms, from [Alarm].
@@ -27,13 +28,16 @@ final class AlarmsPage implements Page {
                         `GET :9600/health/ready` lists the alarms that stand, each with what is wrong, where, and why.
                         The log has one line when an alarm is raised, and one when it is cleared.
                         The metric `openwit_alarm{alarm="…"}` is 1 while an alarm stands.
+                        The severity decides which [alert](../monitoring.md#alerts) reports it; none reports `info`.
                         `DATA_DIR` is the value of `node.data_dir`.
                         """)
                 .table(
-                        List.of("alarm", "what it means", "what to do"),
+                        List.of("alarm", "severity", "what it means", "what to do"),
                         Stream.of(Alarm.values())
                                 .sorted(Comparator.comparing(Alarm::label))
-                                .map(alarm -> List.of(code(alarm.label()), alarm.meaning(), alarm.remedy())))
+                                .map(alarm -> List.of(
+                                        code(alarm.label()), alarm.severity().name().toLowerCase(Locale.ROOT),
+                                        alarm.meaning(), alarm.remedy())))
                 .toString();
     }
 }

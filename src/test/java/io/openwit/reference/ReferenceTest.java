@@ -31,6 +31,7 @@ class ReferenceTest {
                 new MetricsPage(),
                 new SpansPage(),
                 new AlarmsPage(),
+                new AlertRules(),
                 new CommandsPage(),
                 new HttpPage(),
                 new ColumnsPage(dir));
