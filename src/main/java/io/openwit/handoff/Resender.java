@@ -17,6 +17,15 @@ import java.util.function.Consumer;
 public interface Resender extends AutoCloseable {
     /// Is told of each batch that the endpoint has taken.
     interface AnswerListener {
+        /// Stands in until [Resender#listen] is called.
+        AnswerListener NONE = new AnswerListener() {
+            @Override
+            public void answered(BatchId id) {}
+
+            @Override
+            public void answeredInPart(BatchId id) {}
+        };
+
         /// @throws IOException the listener has failed; nothing more is sent
         void answered(BatchId id) throws IOException;
 

@@ -46,7 +46,7 @@ public final class FlightResender implements Resender {
     /// The open streams, one a signal.
     private final Map<Signal, PutStream<Sent>> streams = new EnumMap<>(Signal.class);
 
-    private AnswerListener onAnswer = id -> {};
+    private AnswerListener onAnswer = AnswerListener.NONE;
     private Consumer<String> onRefusal = why -> {};
     private long inFlightBytes;
     private long heardAtNanos;
