@@ -23,6 +23,9 @@ public final class Config {
     private final boolean fileHasKeys;
     private final Rereader rereader;
 
+    /// The configuration that [#isolated] was called on; empty if this one is not isolated.
+    private final Optional<Config> whole;
+
     /// Reads the configuration again, with the same command line.
     @FunctionalInterface
     interface Rereader {
@@ -42,6 +45,12 @@ public final class Config {
 
     /// @param file the configuration file
     Config(Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader) {
+        this(settings, file, fileHasKeys, rereader, Optional.empty());
+    }
+
+    private Config(
+            Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader, Optional<Config> whole) {
+        this.whole = whole;
         this.settings = settings;
         this.file = file;
         this.fileHasKeys = fileHasKeys;
@@ -79,7 +88,24 @@ public final class Config {
         Setting<NodeId> setting =
                 new Setting<>(ConfigKeys.NODE_ID_KEY.name(), ConfigKeys.NODE_ID_KEY, node.get(), "data directory");
         return new Config(settings.with(setting), file, fileHasKeys,
-                content -> rereader.read(content).withStoredNodeId(_ -> node));
+                content -> rereader.read(content).withStoredNodeId(_ -> node), whole);
+    }
+
+    /// This configuration without the keys that lead outside the node, for `run --isolated`.
+    public Config isolated() {
+        return new Config(
+                Isolation.apply(settings), file, fileHasKeys, content -> rereader.read(content).isolated(),
+                Optional.of(this));
+    }
+
+    /// Whether keys are only cut off for this start, so that the node must keep what it owes to their places.
+    public boolean isIsolated() {
+        return whole.isPresent();
+    }
+
+    /// This configuration with the keys that [#isolated] has cut off.
+    public Config beforeIsolation() {
+        return whole.orElse(this);
     }
 
     /// This configuration, with the values of `other` for the chosen keys.
@@ -88,7 +114,7 @@ public final class Config {
     }
 
     Config withValuesOf(Settings other, Predicate<ConfigKey<?>> chosen) {
-        return new Config(settings.withValuesOf(other, chosen), file, fileHasKeys, rereader);
+        return new Config(settings.withValuesOf(other, chosen), file, fileHasKeys, rereader, whole);
     }
 
     /// The names of all keys that have different values in the two configurations.

@@ -32,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Takes the orders to erase a tenant, and carries them out on the thread `erase`. Thread-safe.
@@ -191,6 +192,13 @@ public final class Erasures implements Erased, Stepper {
     /// The tenant's last erasure.
     public Optional<Erasure> find(TenantId tenant) {
         return Optional.ofNullable(files.find(tenant));
+    }
+
+    /// The highest epoch among the cuts of a node; 0 without any. Its start must exceed it, or new batches would count
+    /// as erased.
+    public long lastEpochOf(NodeId node) {
+        return files.all().stream().flatMap(erasure -> Stream.ofNullable(erasure.cuts().get(node)))
+                .mapToLong(BatchId::epoch).max().orElse(0);
     }
 
     /// What the unfinished places of the tenant's erasure wait for, as far as they have said it.

@@ -1,0 +1,28 @@
+package io.openwit.config;
+
+import java.util.List;
+import java.util.Map;
+
+/// The keys that `run --isolated` ignores, because they lead to other machines, or to objects that another node uses.
+final class Isolation {
+    /// The beginnings of their names.
+    private static final List<String> OUTSIDE = List.of(
+            "outputs", "archive.url", "processing.wal.copy.", "lake.", "object_store.", "ingestion.sources.kafka.",
+            "ingestion.kafka.", "networking.", "gateway.", "metastore.postgres.connection_string",
+            "handoff.flight.endpoint", "observability.tracing.");
+
+    private Isolation() {}
+
+    static boolean leadsOutside(ConfigKey<?> key) {
+        return OUTSIDE.stream().anyMatch(key.name()::startsWith);
+    }
+
+    static Settings apply(Settings all) {
+        Settings inside = all.withValuesOf(new Settings(ConfigKeys.all(), Map.of()), Isolation::leadsOutside);
+        // A storage in this process would otherwise take the batches that are owed to the endpoints.
+        boolean hasEndpoints = all.of(ConfigKeys.FLIGHT_ENDPOINT).value().isPresent()
+                || !all.of(ConfigKeys.FLIGHT_ENDPOINTS).value().isEmpty();
+        ConfigKey<Boolean> handoff = ConfigKeys.HANDOFF_ENABLED;
+        return hasEndpoints ? inside.with(new Config.Setting<>(handoff.name(), handoff, false, "--isolated")) : inside;
+    }
+}
