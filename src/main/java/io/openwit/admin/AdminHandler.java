@@ -141,71 +141,79 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
                     "the node is starting: /health/ready shows its alarms");
             return;
         }
-        if (entry.isForOperators(Browsers.isBrowser(request.getHeaders()))
-                && findViewer(request).flatMap(Viewer::tenant).isPresent()) {
-            error(response, callback, HttpStatus.FORBIDDEN_403,
-                    "the token of a tenant cannot call " + path + ": use the one in admin.token_file");
-            return;
+        Optional<Viewer> viewer = entry.access().needsViewer() ? findViewer(request) : Optional.empty();
+        if (isAdmitted(entry.access(), viewer, request, response, callback)) {
+            answer(entry, viewer, request, response, callback);
         }
+    }
+
+    /// Answers the request if its caller has no access.
+    private boolean isAdmitted(
+            Access access, Optional<Viewer> viewer, Request request, Response response, Callback callback) {
+        if (access == Access.SCRAPER && config.metrics() && !mayReadMetrics(request)) {
+            refused(request, response, callback, "the token of observability.prometheus.token_file is needed:"
+                    + " Authorization: Bearer TOKEN");
+        } else if (access.needsViewer() && viewer.isEmpty()) {
+            refused(request, response, callback, "a token is needed: Authorization: Bearer TOKEN"
+                    + aboutCertificate(certificateName(request)));
+        } else if (viewer.flatMap(Viewer::tenant).isPresent()
+                && !access.admitsTenant(Browsers.isBrowser(request.getHeaders()))) {
+            error(response, callback, HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
+                    + Request.getPathInContext(request) + ": use the one in admin.token_file");
+        } else {
+            return true;
+        }
+        return false;
+    }
+
+    /// @param viewer empty if the path needs none
+    private void answer(AdminPath entry, Optional<Viewer> viewer, Request request, Response response, Callback callback)
+            throws IOException {
+        String path = Request.getPathInContext(request);
         switch (entry) {
             case CONSOLE -> ConsoleFiles.serve(ConsoleFiles.PAGE, response, callback);
             case CONSOLE_FILE -> ConsoleFiles.serve(entry.idIn(path), response, callback);
-            case FLOW, FLOW_HISTORY, FLOW_NODES, TENANTS, TAIL, LETTER_GROUPS, LETTER_EXAMPLE, RULES, TRY_RULES ->
-                console(entry, request, response, callback);
-            case LAKE_REPAIR -> orderRepair(request, response, callback);
+            case FLOW, FLOW_HISTORY, FLOW_NODES, TENANTS, TAIL, LETTER_GROUPS, LETTER_EXAMPLE, RULES, TRY_RULES,
+                    LAKE_REPAIR, LAKE_IMPORT, LAKE_IMPORT_STATE ->
+                ConsolePaths.serve(
+                        page(entry, request), viewer.orElseThrow(), request, body(request), response, callback);
             case METRICS -> metrics(request, response, callback);
             case LIVE -> json(response, callback, HttpStatus.OK_200, Map.of("live", true));
             case READY -> ready(request, response, callback);
-            case QUERY -> query(request, response, callback);
-            case BATCHES -> search(request, response, callback);
-            case BATCH -> batch(entry.idIn(path), request, response, callback);
-            case LETTERS, LETTER, REDRIVE, SET_ASIDE -> letters(entry, request, response, callback);
-            case KAFKA -> kafka(request, response, callback);
-            case SCHEMAS -> schemas(request, response, callback);
-            case LAKE_IMPORT -> orderImport(request, response, callback);
-            case LAKE_IMPORT_STATE -> console(entry, request, response, callback);
+            case QUERY -> query(viewer.orElseThrow(), request, response, callback);
+            case BATCHES -> search(viewer.orElseThrow(), request, response, callback);
+            case BATCH -> batch(entry.idIn(path), viewer.orElseThrow(), response, callback);
+            case LETTERS, LETTER, REDRIVE, SET_ASIDE ->
+                letters(entry, viewer.orElseThrow(), request, response, callback);
+            case KAFKA -> kafka(viewer.orElseThrow(), response, callback);
+            case SCHEMAS -> SchemaPath.serve(
+                    api.schemas().get(), Request.extractQueryParameters(request), viewer.orElseThrow(), response,
+                    callback);
             case ARCHIVE -> archive(request, response, callback);
             case CLUSTER, DRAIN, UNDRAIN -> cluster(entry, request, response, callback);
-            case ERASE_PLAN, ERASE, ERASE_HOLD, ERASE_STATE -> erase(entry, request, response, callback);
+            case ERASE_PLAN, ERASE, ERASE_HOLD, ERASE_STATE ->
+                ErasePaths.serve(entry, api.erasing(), request, body(request), response, callback);
         }
     }
 
-    private void console(AdminPath path, Request request, Response response, Callback callback) throws IOException {
-        serve(api.console().apply(path), request, response, callback);
-    }
-
-    private void orderImport(Request request, Response response, Callback callback) throws IOException {
-        serve(api.console().apply(AdminPath.LAKE_IMPORT).map(page -> question -> {
+    /// The page of a path, with its audit event. That of a repair comes first, because a repair that fails halfway has
+    /// had an effect too.
+    private Optional<ConsolePage> page(AdminPath path, Request request) {
+        return api.console().apply(path).map(page -> question -> {
+            if (path == AdminPath.LAKE_REPAIR) {
+                telemetry.audit().repairOrdered(addressOf(request));
+            }
             Map<String, @Nullable Object> fields = page.answer(question);
-            telemetry.audit().importOrdered(addressOf(request));
+            if (path == AdminPath.LAKE_IMPORT) {
+                telemetry.audit().importOrdered(addressOf(request));
+            }
             return fields;
-        }), request, response, callback);
-    }
-
-    /// The audit event comes first, because a repair that fails halfway has had an effect too.
-    private void orderRepair(Request request, Response response, Callback callback) throws IOException {
-        serve(api.console().apply(AdminPath.LAKE_REPAIR).map(page -> question -> {
-            telemetry.audit().repairOrdered(addressOf(request));
-            return page.answer(question);
-        }), request, response, callback);
-    }
-
-    private void serve(Optional<ConsolePage> page, Request request, Response response, Callback callback)
-            throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            ConsolePaths.serve(page, viewer.get(), request, body(request), response, callback);
-        }
+        });
     }
 
     private void metrics(Request request, Response response, Callback callback) throws IOException {
         if (!config.metrics()) {
             error(response, callback, HttpStatus.NOT_FOUND_404, "observability.prometheus.enabled is false");
-            return;
-        }
-        if (!mayReadMetrics(request)) {
-            refused(request, response, callback, "the token of observability.prometheus.token_file is needed:"
-                    + " Authorization: Bearer TOKEN");
             return;
         }
         ExpositionFormatWriter writer = formats.findWriter(request.getHeaders().get(HttpHeader.ACCEPT));
@@ -250,11 +258,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         json(response, callback, status.ready() ? HttpStatus.OK_200 : HttpStatus.SERVICE_UNAVAILABLE_503, fields);
     }
 
-    private void batch(String text, Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isEmpty()) {
-            return;
-        }
+    private void batch(String text, Viewer viewer, Response response, Callback callback) throws IOException {
         BatchId id;
         try {
             id = BatchId.parse(text);
@@ -268,7 +272,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
         Optional<BatchPage> page;
         try {
-            page = api.batches().get().find(id).filter(found -> viewer.get().maySee(found.tenant()));
+            page = api.batches().get().find(id).filter(found -> viewer.maySee(found.tenant()));
         } catch (IOException e) {
             error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, String.valueOf(e.getMessage()));
             return;
@@ -281,11 +285,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
     }
 
-    private void search(Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isEmpty()) {
-            return;
-        }
+    private void search(Viewer viewer, Request request, Response response, Callback callback) throws IOException {
         if (api.batches().isEmpty()) {
             error(response, callback, HttpStatus.NOT_FOUND_404, NO_METADATA);
             return;
@@ -295,7 +295,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             wanted.put(field.getName(), String.valueOf(field.getValue()));
         }
         // A viewer with a tenant can search only that tenant's batches.
-        viewer.get().tenant().ifPresent(own -> wanted.put("tenant", own.value()));
+        viewer.tenant().ifPresent(own -> wanted.put("tenant", own.value()));
         try {
             json(response, callback, HttpStatus.OK_200, Map.of("batches", api.batches().get().search(wanted)));
         } catch (IllegalArgumentException e) {
@@ -305,11 +305,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
     }
 
-    private void kafka(Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isEmpty()) {
-            return;
-        }
+    private void kafka(Viewer viewer, Response response, Callback callback) throws IOException {
         Optional<KafkaPage> page = api.kafka().get();
         if (page.isEmpty()) {
             error(response, callback, HttpStatus.NOT_FOUND_404, "this node reads no topic:"
@@ -318,54 +314,30 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
         Map<String, @Nullable Object> fields = new LinkedHashMap<>(page.get().fields());
         fields.put("partitions", page.get().partitions().stream()
-                .filter(partition -> viewer.get().maySee(partition.tenant()))
+                .filter(partition -> viewer.maySee(partition.tenant()))
                 .map(BatchPage::fields)
                 .toList());
         json(response, callback, HttpStatus.OK_200, fields);
     }
 
-    private void schemas(Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            Fields parameters = Request.extractQueryParameters(request);
-            SchemaPath.serve(api.schemas().get(), parameters, viewer.get(), response, callback);
-        }
-    }
-
     private void cluster(AdminPath path, Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            String node = path == AdminPath.CLUSTER ? "" : body(request).orElse("?");
-            Runnable audit = () -> telemetry.audit().drainOrdered(
-                    node.isBlank() ? api.status().get().node() : node.strip(),
-                    path == AdminPath.DRAIN,
-                    addressOf(request));
-            ClusterPaths.serve(path, api.cluster(), node, audit, response, callback);
-        }
-    }
-
-    private void erase(AdminPath path, Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            ErasePaths.serve(path, api.erasing(), request, body(request), response, callback);
-        }
+        String node = path == AdminPath.CLUSTER ? "" : body(request).orElse("?");
+        Runnable audit = () -> telemetry.audit().drainOrdered(
+                node.isBlank() ? api.status().get().node() : node.strip(),
+                path == AdminPath.DRAIN,
+                addressOf(request));
+        ClusterPaths.serve(path, api.cluster(), node, audit, response, callback);
     }
 
     private void archive(Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isPresent()) {
-            String node = Request.extractQueryParameters(request).getValue("node");
-            ClusterPaths.archive(api.cluster(), node == null ? "" : node, response, callback);
-        }
+        String node = Request.extractQueryParameters(request).getValue("node");
+        ClusterPaths.archive(api.cluster(), node == null ? "" : node, response, callback);
     }
 
     /// Serves `/api/deadletters` and the paths below it: a letter's id, `redrive` and `set-aside`. A viewer reaches
     /// only its own letters.
-    private void letters(AdminPath path, Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isEmpty()) {
-            return;
-        }
+    private void letters(AdminPath path, Viewer viewer, Request request, Response response, Callback callback)
+            throws IOException {
         String output = Request.extractQueryParameters(request).getValue("output");
         LetterPaths allLetters = new LetterPaths(api.letters());
         LetterPaths letters = output == null ? allLetters : allLetters.of(output).orElse(null);
@@ -376,27 +348,23 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             error(response, callback, HttpStatus.NOT_FOUND_404, "this node has no output " + output);
         } else if (path == AdminPath.LETTERS) {
             String limit = Request.extractQueryParameters(request).getValue("limit");
-            letters.list(limit, viewer.get(), response, callback);
+            letters.list(limit, viewer, response, callback);
         } else if (path == AdminPath.REDRIVE) {
             Optional<String> names = body(request);
             if (names.isEmpty()) {
                 error(response, callback, HttpStatus.PAYLOAD_TOO_LARGE_413,
                         "too many ids: send fewer, or none for all letters");
             } else {
-                letters.redrive(names.get(), viewer.get(), response, callback);
+                letters.redrive(names.get(), viewer, response, callback);
             }
         } else if (path == AdminPath.SET_ASIDE) {
-            letters.setAside(body(request).orElse("").strip(), viewer.get(), response, callback);
+            letters.setAside(body(request).orElse("").strip(), viewer, response, callback);
         } else {
-            letters.show(path.idIn(Request.getPathInContext(request)), viewer.get(), response, callback);
+            letters.show(path.idIn(Request.getPathInContext(request)), viewer, response, callback);
         }
     }
 
-    private void query(Request request, Response response, Callback callback) throws IOException {
-        Optional<Viewer> viewer = viewer(request, response, callback);
-        if (viewer.isEmpty()) {
-            return;
-        }
+    private void query(Viewer viewer, Request request, Response response, Callback callback) throws IOException {
         if (api.queries().isEmpty()) {
             error(response, callback, HttpStatus.NOT_FOUND_404, "this node has no storage: ask a storage node");
             return;
@@ -417,7 +385,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         HeldOutput out = new HeldOutput(response, format.get().contentType());
         try {
             Writer text = new OutputStreamWriter(out, UTF_8);
-            api.queries().get().query(sql.get(), viewer.get(), format.get(), text, out::warn);
+            api.queries().get().query(sql.get(), viewer, format.get(), text, out::warn);
             text.flush();
             out.send();
             callback.succeeded();
@@ -440,16 +408,6 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             byte[] bytes = in.readNBytes(config.maxBodyBytes() + 1);
             return bytes.length > config.maxBodyBytes() ? Optional.empty() : Optional.of(new String(bytes, UTF_8));
         }
-    }
-
-    /// The caller of the request. Empty if it has no valid token, in which case the request has been answered.
-    private Optional<Viewer> viewer(Request request, Response response, Callback callback) {
-        Optional<Viewer> viewer = findViewer(request);
-        if (viewer.isEmpty()) {
-            refused(request, response, callback, "a token is needed: Authorization: Bearer TOKEN"
-                    + aboutCertificate(certificateName(request)));
-        }
-        return viewer;
     }
 
     private Optional<Viewer> findViewer(Request request) {

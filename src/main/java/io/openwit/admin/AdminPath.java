@@ -9,31 +9,31 @@ public enum AdminPath {
     CONSOLE(
             "GET", "/",
             "The page of the [console](../console.md).",
-            Callers.ANY,
+            Access.ANY,
             "",
             "200 with HTML."),
     CONSOLE_FILE(
             "GET", "/console/ID",
             "A script, style sheet or image of the console.",
-            Callers.ANY,
+            Access.ANY,
             "",
             "200 with the file. 404 for another name."),
     METRICS(
             "GET", "/metrics",
             "The metrics of this process.",
-            "Any client. If `observability.prometheus.token_file` is set, only a client with that token.",
+            Access.SCRAPER,
             "The header `Accept: …` chooses between the text formats of Prometheus and OpenMetrics.",
             "200 with the metrics. 401 without the token. 404 if `observability.prometheus.enabled` is false."),
     LIVE(
             "GET", "/health/live",
             "Whether the process answers at all.",
-            Callers.ANY,
+            Access.ANY,
             "",
             "200 with `{\"live\": true}`."),
     READY(
             "GET", "/health/ready",
             "Whether the node listens for data, and its alarms.",
-            Callers.ANY,
+            Access.ANY,
             "",
             "200 if the node is ready, otherwise 503. Both have `ready`, `state`, `node`, `role`, `doors`,"
                     + " `sync_on_write`, and `alarms` with the `name` and `detail` of each. A full WAL raises an"
@@ -41,7 +41,7 @@ public enum AdminPath {
     QUERY(
             "POST", "/api/query",
             "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",
-            Callers.OWNER,
+            Access.OWNER,
             "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`"
                     + " or `table`.",
             "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
@@ -52,31 +52,31 @@ public enum AdminPath {
     FLOW(
             "GET", "/api/flow",
             "The stages of this node with their rates, the balance of rows, the bottleneck and the alarms.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with the figures. A tenant gets only its own balance and rates."),
     FLOW_HISTORY(
             "GET", "/api/flow/history",
             "The rates and the backlog of the last hour.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with `time` and one list for each figure."),
     FLOW_NODES(
             "GET", "/api/flow/nodes",
             "The backlog of the other ingest nodes, as Postgres knows it.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "",
             "200 with `nodes`. 403 for a tenant's token. 503 if Postgres is unreachable."),
     TENANTS(
             "GET", "/api/tenants",
             "What each tenant has sent to this gateway since its start.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with `tenants`. 404 on a node without a gateway."),
     TAIL(
             "GET", "/api/tail",
             "The latest rows of the WAL.",
-            Callers.OWNER,
+            Access.OWNER,
             "All optional: `after`, the `cursor` of the previous answer; `tenant`; `signal`; `service`, in which `*`"
                     + " stands for any text; `grep`, plain text in any case; `limit`: 100 by default, at most 1,000."
                     + " With `every=true`, rows beyond the limit wait for the next call instead of being skipped."
@@ -87,7 +87,7 @@ public enum AdminPath {
     BATCHES(
             "GET", "/api/batches",
             "Searches for batches, the newest first.",
-            Callers.OWNER,
+            Access.OWNER,
             "All optional: `tenant`; `from` (inclusive) and `to` (exclusive), times of arrival such as"
                     + " `2026-01-31T12:00:00Z`; `state`: `WAL_WRITTEN`, `HANDED_OFF`, `STORED` or `FAILED`; `limit`:"
                     + " 100 by default, at most 1,000.",
@@ -96,14 +96,14 @@ public enum AdminPath {
     BATCH(
             "GET", "/api/batches/ID",
             "One batch and how far it has come, also at each output.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with the batch. 400 for a malformed id. 404 if the batch is not known yet or is another tenant's,"
                     + " and on a node that keeps no metadata. 503 if Postgres is unreachable."),
     LETTERS(
             "GET", "/api/deadletters",
             "The newest dead letters of this node.",
-            Callers.OWNER,
+            Access.OWNER,
             "`limit`: letters of each kind, 1 to 1,000; 100 by default. `output`: only the letters of this output.",
             "200 with `dead_letters`; those of an output have the id `BATCH@NAME` and the field `output`. 400 for"
                     + " another limit. 404 for an unknown output, and on a node without dead letters. 503 if they"
@@ -111,40 +111,40 @@ public enum AdminPath {
     LETTER(
             "GET", "/api/deadletters/ID",
             "One dead letter with its content.",
-            Callers.OWNER,
+            Access.OWNER,
             "The id of a batch stands for all its letters. `output`: only the letter of this output.",
             "200 with lines of JSON. 404 if the letter does not exist or is another tenant's. 503 if it cannot be"
                     + " read."),
     LETTER_GROUPS(
             "GET", "/api/deadletters/groups",
             "The newest dead letters, grouped by reason and tenant.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with `groups` and `complete`. 404 on a node without dead letters. 503 if they cannot be read."),
     LETTER_EXAMPLE(
             "GET", "/api/deadletters/example",
             "The first rows of one dead letter.",
-            Callers.OWNER,
+            Access.OWNER,
             "`letter`: its id.",
             "200 with `reason`, `can_try`, `rows` and `text`. 404 if the letter does not exist or is another"
                     + " tenant's."),
     RULES(
             "GET", "/api/rules",
             "The rules for rows that this gateway applies, as YAML.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "",
             "200 with `yaml`. 403 for a tenant's token. 404 on a node without a gateway."),
     TRY_RULES(
             "POST", "/api/rules/try",
             "Applies a draft of rules to one dead letter. Nothing is stored or changed.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "`letter`: its id. The body is the draft.",
             "200 with `accepted`, `rejected`, `notes` and `rows`. 400 for a mistake in the draft. 403 for a tenant's"
                     + " token. 404 for an unknown letter."),
     REDRIVE(
             "POST", "/api/deadletters/redrive",
             "Sends dead letters again, and removes those that are accepted.",
-            Callers.OWNER,
+            Access.OWNER_WITHOUT_BROWSER,
             "The body has ids, separated by white space. An empty body means all letters, and the id of a batch all of"
                     + " its letters. `output`: only the letters of this output.",
             "200 with the counts `stored` and `refused`, and `reasons`. 404 if an id is unknown; nothing is sent"
@@ -152,27 +152,27 @@ public enum AdminPath {
     SET_ASIDE(
             "POST", "/api/deadletters/set-aside",
             "Moves a batch that waits for storage or for outputs to the dead letters.",
-            Callers.OWNER,
+            Access.OWNER_WITHOUT_BROWSER,
             "The body is the id of the batch. `output`, or the id `BATCH@NAME`: only for this output.",
             "200 with `id`, also if the batch is a dead letter already, and with `letters` if these have other ids. 404"
                     + " if no such batch waits on this node. 503 if it cannot be moved."),
     SCHEMAS(
             "GET", "/api/schemas",
             "The attribute keys and types that this gateway has seen since its start.",
-            Callers.OWNER,
+            Access.OWNER,
             "`signal`: `logs`, `traces` or `metrics`. `tenant`: `default` by default; a tenant's token always gets"
                     + " its own.",
             "200 with the keys. 400 without a valid signal or tenant. 404 on a node without a gateway."),
     KAFKA(
             "GET", "/api/sources/kafka",
             "The state of the Kafka consumer and of its partitions.",
-            Callers.OWNER,
+            Access.OWNER,
             "",
             "200 with the state and `partitions`. 404 if the node reads no topic."),
     LAKE_REPAIR(
             "POST", "/api/lake/repair",
             "Repairs the lake after Postgres was restored, and answers when that is done.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "",
             "200 with `repaired`, `lost_files` and `restore_from`, which is null if no rows are lost; after a repair"
                     + " also with `finding`, `registered`, `table_files` and `kept_files`. 403 for a tenant's token."
@@ -181,39 +181,39 @@ public enum AdminPath {
     CLUSTER(
             "GET", "/api/cluster",
             "The members of the cluster, with their state, load and share of the rows.",
-            "Any tenant, or an operator.",
+            Access.TENANT,
             "",
             "200 with the members. A node that belongs to no cluster lists itself."),
     ARCHIVE(
             "GET", "/api/cluster/archive",
             "The size of a node's archive, which stays on the node after a drain.",
-            "An operator.",
+            Access.OPERATOR,
             "`node`: the name of a node with the same Postgres; the node that is asked by default.",
             "200 with `days` and `bytes`, and for the node that is asked `outputs_with_gaps`. 400 if this node cannot"
                     + " know that archive. 403 for a tenant's token. 503 if Postgres or the disk fails."),
     DRAIN(
             "POST", "/api/cluster/drain",
             "Stops giving a node new work. Does not wait until the node is empty.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "The body is the name of the node. An empty body means the node that is asked.",
             "200 with the members. 400 if the node is unknown, or cannot be drained from here. 403 for a tenant's"
                     + " token. 503 if Postgres or the disk fails; nothing has changed then."),
     UNDRAIN(
             "POST", "/api/cluster/undrain",
             "Lets a drained node take work again.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "As for `/api/cluster/drain`.",
             "As for `/api/cluster/drain`."),
     LAKE_IMPORT(
             "POST", "/api/lake/import",
             "Begins to move the Parquet files of this storage node into the lake, unless an import runs.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "",
             "As for `/api/lake/import/state`."),
     LAKE_IMPORT_STATE(
             "GET", "/api/lake/import/state",
             "How far the last import since the start of this node has come.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "",
             "200 with `running`, `finished`, the `files`, `bytes` and `rows` that were moved, `files_left`,"
                     + " `bytes_left`, the last `failure`, the files that were `refused`, and the alarm about `damaged`"
@@ -221,14 +221,14 @@ public enum AdminPath {
     ERASE_PLAN(
             "GET", "/api/erase/plan",
             "What an erasure of a tenant would delete on this node.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "`tenant`.",
             "200 with `places`, and with the processes that may have rows too: `senders`, `endpoints` and `outputs`."
                     + " 400 without a valid tenant. 403 for a tenant's token. 503 if storage is busy."),
     ERASE(
             "POST", "/api/erase",
             "Begins to erase a tenant on this node alone. `openwit erase` calls it on each node.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "`tenant`. `order`: an id of up to 64 letters, digits and hyphens, the same for all nodes. `hold`: `true`"
                     + " as for `/api/erase/hold`. The body has a line for each ingest node that gets the order: its"
                     + " name, and its `cut` if it has answered already. A single node needs no id and no body.",
@@ -237,13 +237,13 @@ public enum AdminPath {
     ERASE_HOLD(
             "POST", "/api/erase/hold",
             "Keeps refusing the new rows of an erased tenant, while other nodes erase it.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "`tenant`. `hold`: `true` for the next 30 seconds; any other value ends the hold.",
             "As for `/api/erase/state`."),
     ERASE_STATE(
             "GET", "/api/erase/state",
             "How far the last erasure of a tenant has come on this node.",
-            Callers.OPERATOR,
+            Access.OPERATOR,
             "`tenant`.",
             "200 with `ordered` (null without an erasure), `order`, `cut`, `finished`, `paused`, the places that are"
                     + " `done`, and what the `unfinished` ones wait for. 400 without a valid tenant. 403 for a"
@@ -254,15 +254,11 @@ public enum AdminPath {
     @SuppressWarnings("ImmutableEnumChecker") // A record of strings is immutable.
     private final HttpPath definition;
 
-    /// Texts that several paths share. An enum's constants cannot use its own static fields.
-    private static final class Callers {
-        static final String ANY = "Any client, without a token.";
-        static final String OWNER = "A tenant for its own data, or an operator.";
-        static final String OPERATOR = "An operator.";
-    }
+    private final Access access;
 
-    AdminPath(String method, String path, String purpose, String callers, String parameters, String answers) {
-        definition = new HttpPath(method, path, purpose, callers, parameters, answers);
+    AdminPath(String method, String path, String purpose, Access access, String parameters, String answers) {
+        definition = new HttpPath(method, path, purpose, access.description(), parameters, answers);
+        this.access = access;
     }
 
     /// The entry for the path of a request. An exact match goes before a path that ends with an id.
@@ -279,11 +275,8 @@ public enum AdminPath {
         return definition;
     }
 
-    /// Whether a tenant's token is refused.
-    ///
-    /// @param isBrowser in a browser, only an operator changes anything
-    boolean isForOperators(boolean isBrowser) {
-        return definition.callers().equals(Callers.OPERATOR) || (isBrowser && (this == REDRIVE || this == SET_ASIDE));
+    Access access() {
+        return access;
     }
 
     String path() {

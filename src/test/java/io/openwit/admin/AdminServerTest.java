@@ -48,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class AdminServerTest {
     private static final BatchId BATCH = BatchId.parse("n1-5e0f93aa-3-8192");
@@ -156,6 +157,34 @@ class AdminServerTest {
                 drained.remove("n1");
             }
         }
+    }
+
+    /// The lists are independent of [AdminPath] on purpose: a path that they lack must be closed to tenants.
+    @ParameterizedTest
+    @EnumSource
+    void eachPathAdmitsOnlyItsCallers(AdminPath entry) throws Exception {
+        String path = entry.path();
+        boolean isOpen = Set.of("/", "/console/ID", "/metrics", "/health/live", "/health/ready").contains(path);
+        boolean tenantChanges = Set.of("/api/deadletters/redrive", "/api/deadletters/set-aside").contains(path);
+        boolean tenantReads = isOpen || Set.of(
+                "/api/query", "/api/flow", "/api/flow/history", "/api/tenants", "/api/tail", "/api/batches",
+                "/api/batches/ID", "/api/deadletters", "/api/deadletters/ID", "/api/deadletters/groups",
+                "/api/deadletters/example", "/api/schemas", "/api/sources/kafka", "/api/cluster").contains(path);
+
+        assertThat(refusal(entry, request(path, ""))).isEqualTo(isOpen ? 0 : 401);
+        assertThat(refusal(entry, request(path, "wrong"))).isEqualTo(isOpen ? 0 : 401);
+        assertThat(refusal(entry, request(path, "acme"))).isEqualTo(tenantReads || tenantChanges ? 0 : 403);
+        assertThat(refusal(entry, request(path, "acme").header("Sec-Fetch-Site", "same-origin")))
+                .isEqualTo(tenantReads ? 0 : 403);
+        assertThat(refusal(entry, request(path, "root"))).isZero();
+    }
+
+    /// @return 401 or 403; 0 if the caller is admitted
+    private int refusal(AdminPath entry, HttpRequest.Builder request) throws Exception {
+        request.method(entry.definition().method(), BodyPublishers.noBody());
+        int status = http.send(request.build(), BodyHandlers.discarding()).statusCode();
+        assertThat(status).isNotEqualTo(500);
+        return status == 401 || status == 403 ? status : 0;
     }
 
     /// A node without authentication takes every caller for an operator.
