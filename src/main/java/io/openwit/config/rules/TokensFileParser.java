@@ -42,7 +42,7 @@ public final class TokensFileParser implements TokenFile.Parser {
         Field quotas = sections.get("quotas");
         Map<TenantId, Quota> quotasOfTenants = quotas == null ? Map.of() : QuotasParser.parse(form, quotas.value());
         Field tokens = sections.get("tokens");
-        List<Token> found = tokens == null ? List.of() : tokens(form, tokens.value());
+        List<Token> found = tokens == null || tokens.value() instanceof Empty ? null : tokens(form, tokens.value());
         form.failIfMistaken();
         return new TokenSet(found, quotasOfTenants);
     }

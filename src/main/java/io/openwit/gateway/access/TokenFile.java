@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// A tokens file, which is read again when it changes. If the new file is invalid or has no tokens, the previous tokens
-/// stay valid, and the alarm `tokens-file` is raised. Thread-safe.
+/// A tokens file, which is read again when it changes. If the new file is invalid or has no list of tokens, the previous
+/// tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
 public final class TokenFile implements Tokens {
     private final Clocks clocks;
     private final ReloadedFiles<TokenSet> file;
@@ -101,8 +101,8 @@ public final class TokenFile implements Tokens {
             throw new MistakenFileException(file + ": not UTF-8");
         }
         // A file that is being copied, or that a full disk has truncated, must not lock all clients out.
-        if (found.tokens().isEmpty() && before.isPresent() && !before.get().tokens().isEmpty()) {
-            throw new MistakenFileException(file + ": has no tokens; to refuse all clients, restart the node");
+        if (!found.hasList() && before.isPresent() && !before.get().tokens().isEmpty()) {
+            throw new MistakenFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
         }
         return found;
     }

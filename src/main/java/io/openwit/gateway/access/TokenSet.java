@@ -10,19 +10,23 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// The content of a tokens file: tokens, and quotas of tenants. Immutable.
 public final class TokenSet {
     private final Map<Long, List<Entry>> byPrefix = new HashMap<>();
     private final List<Token> tokens;
+    private final boolean hasList;
     private final Map<String, List<Token>> byTenant = new HashMap<>();
     private final Map<TenantId, Quota> quotas;
 
     private record Entry(byte[] hash, Token token) {}
 
+    /// @param tokens null if the file has no list of tokens, not even an empty one
     /// @throws IllegalArgumentException two tokens have the same id or the same hash
-    public TokenSet(List<Token> tokens, Map<TenantId, Quota> quotas) {
-        this.tokens = List.copyOf(tokens);
+    public TokenSet(@Nullable List<Token> tokens, Map<TenantId, Quota> quotas) {
+        hasList = tokens != null;
+        this.tokens = tokens == null ? List.of() : List.copyOf(tokens);
         this.quotas = Map.copyOf(quotas);
         Map<String, String> idOfHash = new HashMap<>();
         Map<String, String> ids = new HashMap<>();
@@ -43,6 +47,10 @@ public final class TokenSet {
 
     public List<Token> tokens() {
         return tokens;
+    }
+
+    boolean hasList() {
+        return hasList;
     }
 
     /// The tokens of a tenant, including expired ones.

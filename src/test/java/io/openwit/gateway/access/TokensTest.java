@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.FakeClocks;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
@@ -26,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.EnumSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -157,6 +159,26 @@ class TokensTest {
 
         assertThat(tokens.find("secret-1")).isPresent();
         assertThat(telemetry.alarms().standing().get(Alarm.TOKENS_FILE.label())).contains("has no tokens");
+    }
+
+    @Test
+    void onlyAnExplicitEmptyListRevokesTheLastToken() throws Exception {
+        String sha256 = HexFormat.of().formatHex(Token.digest("secret-1"));
+        Files.writeString(file, "tokens: [{id: web-1, sha256: \"" + sha256 + "\", tenant: acme}]");
+        TokenFile tokens = TokenFile.open(file, new TokensFileParser(), clocks, telemetry);
+        for (String unfinished : List.of("", "tokens:\n", "# tokens: []\n", "quotas: {}\n")) {
+            Files.writeString(file, unfinished);
+            look(tokens);
+            assertThat(tokens.find("secret-1")).as(unfinished).isPresent();
+            assertThat(telemetry.alarms().standing().get("tokens-file")).contains("write tokens: []");
+        }
+
+        Files.writeString(file, "tokens: []\n");
+        look(tokens);
+
+        assertThat(tokens.find("secret-1")).isEmpty();
+        assertThat(tokens.signalsOf("acme")).isEmpty();
+        assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
     /// Checks the file twice, because a change takes effect only when the file is complete.
@@ -397,6 +419,6 @@ class TokensTest {
                     EnumSet.of(Signal.LOGS, Signal.TRACES),
                     expires));
         }
-        return new TokenSet(tokens, Map.of());
+        return new TokenSet(tokens.isEmpty() ? null : tokens, Map.of());
     }
 }
