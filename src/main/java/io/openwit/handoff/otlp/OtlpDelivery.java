@@ -24,6 +24,9 @@ public final class OtlpDelivery extends Delivery {
     final TenantId tenant;
     final Signal signal;
 
+    /// When the batch arrived, or the time of its oldest log record if that is earlier. Nanoseconds since 1970.
+    final long oldestNanos;
+
     State state = new Postponed();
 
     /// Whether the backend has refused rows, and their letter could not be kept.
@@ -33,6 +36,7 @@ public final class OtlpDelivery extends Delivery {
         super(frame);
         tenant = frame.header().tenant();
         signal = frame.header().signal();
+        oldestNanos = signal == Signal.LOGS ? Math.min(arrivalNanos, frame.header().minTime()) : arrivalNanos;
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class OtlpResender implements OutputResender {
 
     private static final long LOOK_NANOS = 50_000_000L;
 
-    /// A backend that asks for pauses gets this many times the patience.
+    /// A backend that throttles gets this many times the patience.
     private static final int THROTTLED_PATIENCES = 6;
 
     private final String endpoint;
@@ -47,11 +47,12 @@ public final class OtlpResender implements OutputResender {
     private final Queue<HeldBatch> finished = new ArrayDeque<>();
     private final Set<HeldBatch> held = new LinkedHashSet<>();
 
-    private AnswerListener onAnswer = _ -> {};
+    private AnswerListener onAnswer = AnswerListener.NONE;
     private Consumer<String> onRefusal = _ -> {};
     private Optional<PartListener> onPart = Optional.empty();
     private Optional<AnsweredBatches> state = Optional.empty();
     private Optional<Recipient.Output> counted = Optional.empty();
+    private boolean countsRejectedAsRefused;
     private long heldBytes;
     private long takenRows;
     private long refusedRows;
@@ -108,14 +109,17 @@ public final class OtlpResender implements OutputResender {
                 counted.ifPresent(output -> {
                     output.count(signal, Recipient.Result.SENT, rows - rejected);
                     output.metrics().outputRejectedRows.labelValues(output.name()).inc(rejected);
+                    output.count(signal, Recipient.Result.REFUSED, countsRejectedAsRefused ? rejected : 0);
                 });
                 progressed(now);
             }
-            case Reply.Failed(String why, Optional<Duration> delay, _) -> {
+            case Reply.Failed(String why, Optional<Duration> delay, _, boolean isThrottled) -> {
                 failure = why;
-                delay.ifPresent(pause -> throttledNanos = now - progressNanos + pause.toNanos());
+                // The sender needs time to halve a throttled request down to one row.
+                if (delay.isPresent() || (isThrottled && rows > 1)) {
+                    throttledNanos = now - progressNanos + delay.orElse(Duration.ZERO).toNanos();
+                }
             }
-            case Reply.TooLarge(String why, boolean isCertain) when !isCertain -> failure = why;
             case Reply.Invalid _,Reply.TooLarge _ -> progressed(now);
         }
     }
@@ -150,6 +154,12 @@ public final class OtlpResender implements OutputResender {
     /// Counts the rows that are taken, rejected or repeated in the metrics of an output.
     public OtlpResender countingFor(Recipient.Output output) {
         counted = Optional.of(output);
+        return this;
+    }
+
+    /// Also counts the rejected rows as refused. This is for rows that the output has never counted.
+    public OtlpResender countingRejectedAsRefused() {
+        countsRejectedAsRefused = true;
         return this;
     }
 
@@ -307,6 +317,11 @@ public final class OtlpResender implements OutputResender {
         @Override
         public Signal signal() {
             return signal;
+        }
+
+        @Override
+        public boolean isOld() {
+            return true;
         }
 
         @Override

@@ -19,6 +19,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// |---|---|
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused |
-/// | `TooLarge` that may also mean overload | the same, but a single row is treated as `Failed` |
+/// | `Failed` and throttled | the same, in requests that the queue's [Throttle] may make smaller |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, after a [SetUpCheck] if `Invalid` |
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
@@ -100,7 +101,8 @@ final class OtlpSender implements AutoCloseable {
     private record Request(
             RowQueue queue, RowGroup rows, int bytes, boolean isProbe, long sentAtNanos, Consumer<Reply> observer) {}
 
-    private record Ended(Request request, Reply reply) {}
+    /// @param toEmptyRequest the reply in the [SetUpCheck] that `reply` has caused; null before that
+    private record Ended(Request request, Reply reply, @Nullable Reply toEmptyRequest) {}
 
     /// @param client owned by this from now on
     /// @param maxRefusedInARow as [#MAX_REFUSED_IN_A_ROW]
@@ -212,15 +214,19 @@ final class OtlpSender implements AutoCloseable {
         rows.pieces().forEach(piece -> piece.parcel().batch.sending(piece.rows()));
         Consumer<Reply> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
-        queue.requestBegan();
+        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().batch.isOld()));
         inFlight.add(request);
         inFlightBytes += bytes;
         if (isProbe) {
             probes++;
             nextProbeNanos = now + PROBE_NANOS;
         }
+        transmit(queue, body, reply -> new Ended(request, reply, null));
+    }
+
+    private void transmit(RowQueue queue, ByteBuffer body, Function<Reply, Ended> end) {
         client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
-            ended.add(new Ended(request, reply));
+            ended.add(end.apply(reply));
             news.run();
         });
     }
@@ -235,7 +241,7 @@ final class OtlpSender implements AutoCloseable {
         boolean heard = false;
         for (Ended next = ended.poll(); next != null; next = ended.poll()) {
             heard = true;
-            hear(next.request, next.reply, now);
+            hear(next, now);
         }
         noteOverdue(now);
         return heard;
@@ -256,13 +262,31 @@ final class OtlpSender implements AutoCloseable {
         troubles.putLast(queue, new Trouble(queue, request.rows.first().batch.id(), why));
     }
 
-    private void hear(Request request, Reply reply, long now) {
+    /// A request whose only row is refused stays in flight during the check of the set-up.
+    private void hear(Ended end, long now) {
+        RowQueue queue = end.request.queue;
+        if (!(end.reply instanceof Reply.Invalid refusal) || end.request.rows.rows() > 1) {
+            finish(end.request, end.reply, now);
+        } else if (end.toEmptyRequest != null) {
+            finish(end.request, queue.setUp.judge(refusal, end.toEmptyRequest, now), now);
+        } else if (queue.setUp.isDue(refusal, now)) {
+            transmit(queue, SetUpCheck.emptyRequest(), reply -> new Ended(end.request, refusal, reply));
+        } else {
+            finish(end.request, refusal, now);
+        }
+    }
+
+    private void finish(Request request, Reply reply, long now) {
         request.queue.requestEnded();
         inFlight.removeIf(each -> each == request);
         inFlightBytes -= request.bytes;
         probes -= request.isProbe ? 1 : 0;
         request.observer.accept(reply);
-        if (!(reply instanceof Reply.Failed failed && failed.isUnanswered())) {
+        boolean isUnanswered = reply instanceof Reply.Failed failed && failed.isUnanswered();
+        if (isUnanswered || (reply instanceof Reply.Invalid && request.rows.rows() > 1)) {
+            request.rows.pieces().forEach(piece -> piece.parcel().mayHaveArrived = true);
+        }
+        if (!isUnanswered) {
             boolean isTaken = reply instanceof Reply.Taken;
             request.rows.livePieces().forEach(piece -> piece.parcel().batch.answered(piece.rows(), isTaken));
         }
@@ -273,19 +297,14 @@ final class OtlpSender implements AutoCloseable {
         boolean isOneRow = request.rows.rows() == 1;
         switch (reply) {
             case Reply.Taken _ -> taken(request, now);
-            case Reply.Failed(String why, Optional<Duration> delay, _) ->
-                failed(request, why, delay.orElse(Duration.ZERO), now);
+            case Reply.Failed failure -> failed(request, failure, now);
             case Reply.Invalid(String why) -> refused(request, why, now);
-            case Reply.TooLarge(String why, boolean isCertain) when isOneRow && !isCertain ->
-                failed(request, why, Duration.ZERO, now);
             case Reply.TooLarge large when isOneRow -> {
                 request.rows.first().rowIsTooLarge(request.bytes, large);
                 refused(request, large.why(), now);
             }
-            case Reply.TooLarge large -> {
-                if (large.isCertain()) {
-                    limit.refused(request.bytes, now);
-                }
+            case Reply.TooLarge _ -> {
+                limit.refused(request.bytes, now);
                 request.queue.retries.addAll(request.rows.halves());
             }
         }
@@ -294,6 +313,7 @@ final class OtlpSender implements AutoCloseable {
     private void taken(Request request, long now) {
         RowQueue queue = request.queue;
         queue.refusedInARow = 0;
+        queue.throttle.taken(request.rows.rows());
         queue.retries.addAll(request.rows.represented());
         recovered(queue, now);
         request.rows.livePieces().forEach(piece -> piece.parcel().taken(piece.rows()));
@@ -307,14 +327,18 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private void failed(Request request, String why, Duration delay, long now) {
+    private void failed(Request request, Reply.Failed reply, long now) {
         RowQueue queue = request.queue;
         RowGroup rows = request.rows;
-        queue.failed(request.sentAtNanos, delay, now, random);
-        boolean shrinks = request.isProbe && request.bytes > RequestLimit.FAILING_BYTES && rows.rows() > 1;
-        queue.retries.addAll(shrinks ? rows.halves() : List.of(rows));
+        queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
+        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestLimit.FAILING_BYTES && rows.rows() > 1) {
+            queue.retries.addAll(rows.halves());
+        } else {
+            queue.putBack(rows);
+        }
         if (queue.isStalled(request.sentAtNanos)) {
-            noteTrouble(request, why);
+            long seconds = reply.delay().orElse(Duration.ZERO).toSeconds();
+            noteTrouble(request, reply.why() + (seconds > 0 ? "; the queue pauses for " + seconds + " s" : ""));
         }
     }
 
@@ -385,7 +409,7 @@ final class OtlpSender implements AutoCloseable {
                 if (next == null) {
                     looks++;
                 } else {
-                    hear(next.request, next.reply, lastNanos);
+                    hear(next, lastNanos);
                 }
             }
         } catch (InterruptedException _) {

@@ -46,6 +46,9 @@ public final class OtlpWire implements HandoffWire {
     /// While the dead letters have no room, one batch with refused rows is sent again in this time.
     private static final long POSTPONED_NANOS = 1_000_000_000L;
 
+    /// A batch of this age is a part of an old backlog.
+    private static final long OLD_NANOS = 300_000_000_000L;
+
     private final Backlog<OtlpDelivery> backlog;
     private final Recipient recipient;
     private final ProgressFile progress;
@@ -319,6 +322,11 @@ public final class OtlpWire implements HandoffWire {
         @Override
         public Signal signal() {
             return delivery.signal;
+        }
+
+        @Override
+        public boolean isOld() {
+            return delivery.oldestNanos < clocks.wallNanos() - OLD_NANOS;
         }
 
         @Override

@@ -24,6 +24,9 @@ interface OwedBatch {
 
     Signal signal();
 
+    /// Whether the rows are so old that no younger ones may overtake them.
+    boolean isOld();
+
     /// The sealed rows. They may be read several times, and are borrowed until another batch is asked.
     ///
     /// @return null if they are lost; the sender then forgets the batch

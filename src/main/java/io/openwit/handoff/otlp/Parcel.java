@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The progress of one batch in the [OtlpSender]. Owned by the sender's thread.
 final class Parcel {
+    /// Mimir keeps the good points of a request that it refuses, and then refuses their repeats as out of order.
+    private static final String MAY_HAVE_ROWS =
+            "; the backend may have some of these rows: it may have kept them from an earlier request that failed";
+
     final OwedBatch batch;
 
     /// Orders the batches by age.
@@ -14,6 +18,9 @@ final class Parcel {
 
     /// Whether the last row that went into a request has exceeded its limit alone.
     boolean wasOversize;
+
+    /// Whether a request with rows of this batch has failed in a way that may have left some of them at the backend.
+    boolean mayHaveArrived;
 
     /// The rows that were in no request yet; null until the batch is first opened.
     private @Nullable BitSet unsent;
@@ -81,7 +88,7 @@ final class Parcel {
 
     private void finishIfDone() {
         if (openRows == 0) {
-            batch.finished(refused == null ? new BitSet() : refused, refusal);
+            batch.finished(refused == null ? new BitSet() : refused, refusal + (mayHaveArrived ? MAY_HAVE_ROWS : ""));
         }
     }
 

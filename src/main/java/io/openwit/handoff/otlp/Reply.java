@@ -16,14 +16,17 @@ public sealed interface Reply {
     record Invalid(String why) implements Reply {}
 
     /// The backend refuses the size of the request.
-    ///
-    /// @param isCertain false if the same answer may also mean that the backend is overloaded
-    record TooLarge(String why, boolean isCertain) implements Reply {}
+    record TooLarge(String why) implements Reply {}
 
     /// The request has failed for a reason that says nothing about its rows.
     ///
     /// @param why what happened, and what an operator should check
     /// @param delay the pause that the backend asks for
-    /// @param isUnanswered whether the backend may have the rows: the request may have arrived, and no answer came
-    record Failed(String why, Optional<Duration> delay, boolean isUnanswered) implements Reply {}
+    /// @param isUnanswered whether the backend may have the rows: the request may have arrived, and no clear answer came
+    /// @param isThrottled whether a smaller request might pass where this one never does
+    record Failed(String why, Optional<Duration> delay, boolean isUnanswered, boolean isThrottled) implements Reply {
+        public Failed(String why, Optional<Duration> delay, boolean isUnanswered) {
+            this(why, delay, isUnanswered, false);
+        }
+    }
 }

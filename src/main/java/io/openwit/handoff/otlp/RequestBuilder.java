@@ -23,14 +23,23 @@ final class RequestBuilder implements AutoCloseable {
     private record Opened(Parcel parcel, SealedRows rows) {}
 
     /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
-    /// were, whatever `maxBytes` says.
+    /// were, whatever `maxBytes` says, unless the queue's [Throttle] allows fewer.
     ///
     /// @return null if the batches that were looked at have no rows to send
     /// @throws IOException a batch cannot be read; the queue still has all rows
     @Nullable
     RowGroup fill(RowQueue queue, int maxBytes) throws IOException {
         writer.begin();
-        return queue.retries.isEmpty() ? fillFresh(queue, maxBytes) : fillAgain(queue);
+        queue.cutOldestRetry();
+        if (!queue.retries.isEmpty()) {
+            return fillAgain(queue);
+        }
+        RowGroup rows = fillFresh(queue, maxBytes);
+        if (rows == null || rows.rows() <= queue.throttle.maxRows()) {
+            return rows;
+        }
+        queue.retries.add(rows);
+        return fill(queue, maxBytes);
     }
 
     /// Valid until the next [#fill].

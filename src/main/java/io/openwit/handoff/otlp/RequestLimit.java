@@ -3,8 +3,7 @@ package io.openwit.handoff.otlp;
 /// The size up to which requests are filled: `max_request_bytes`, or less if the backend has refused that. Times are
 /// those of the monotonic clock. Owned by the sender's thread.
 final class RequestLimit {
-    /// A request to a backend that fails is not larger, because it is probably written in vain. A backend that limits
-    /// bytes a second may also never take a larger one.
+    /// A request to a backend that fails is not larger, because it is probably written in vain.
     static final int FAILING_BYTES = 256 << 10;
 
     /// A backend's limit is forgotten after this time, because its operator may raise it.

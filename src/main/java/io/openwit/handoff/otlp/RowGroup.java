@@ -43,8 +43,14 @@ record RowGroup(List<Piece> pieces, List<RowGroup> represented) {
 
     /// The group has at least two rows.
     List<RowGroup> halves() {
-        int rows = rows();
-        return List.of(slice(0, rows / 2), slice(rows / 2, rows));
+        return cutAt(rows() / 2);
+    }
+
+    /// The rows before a place, and the others.
+    ///
+    /// @param place from 1 to before [#rows]
+    List<RowGroup> cutAt(int place) {
+        return List.of(slice(0, place), slice(place, rows()));
     }
 
     /// Two groups that divide no batch. The group has at least two pieces.

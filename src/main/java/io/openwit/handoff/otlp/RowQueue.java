@@ -5,6 +5,7 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +16,13 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the sender's thread.
 final class RowQueue {
     /// Requests of logs or spans that may be in flight. Metrics get one, because backends refuse a point that is older
-    /// than the last one of its series.
+    /// than the last one of its series. Old rows get one too, because Loki refuses a line that is far behind the newest
+    /// one of its stream.
     private static final int MAX_IN_FLIGHT = 4;
 
     record Key(TenantId tenant, Signal signal) {}
+
+    private record Cut(RowGroup whole, RowGroup rest) {}
 
     final Key key;
 
@@ -31,7 +35,14 @@ final class RowQueue {
     /// Single rows that the backend has refused since it last took a request.
     int refusedInARow;
 
+    final Throttle throttle = new Throttle();
+    final SetUpCheck setUp = new SetUpCheck();
+
+    /// Null unless the [#throttle] has cut the last request out of a group. No other request is in flight beside it.
+    private @Nullable Cut cut;
+
     private int inFlight;
+    private boolean hasOldRowsInFlight;
     private int failures;
     private long failedAtNanos;
     private long retryAtNanos;
@@ -60,7 +71,8 @@ final class RowQueue {
 
     /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
     long nanosUntilDue(long now) {
-        int limit = key.signal == Signal.METRICS || isFailing() ? 1 : MAX_IN_FLIGHT;
+        boolean isSerial = key.signal == Signal.METRICS || hasOldRowsInFlight || isFailing() || throttle.isLimiting();
+        int limit = isSerial ? 1 : MAX_IN_FLIGHT;
         return inFlight >= limit || oldest() == null ? Long.MAX_VALUE : Math.max(0, retryAtNanos - now);
     }
 
@@ -68,7 +80,27 @@ final class RowQueue {
         return inFlight > 0;
     }
 
-    void requestBegan() {
+    /// Cuts the oldest group of [#retries] to the rows that the [#throttle] allows. Called before each request.
+    void cutOldestRetry() {
+        cut = null;
+        if (!retries.isEmpty() && retries.getFirst().rows() > throttle.maxRows()) {
+            RowGroup whole = retries.removeFirst();
+            List<RowGroup> parts = whole.cutAt(throttle.maxRows());
+            retries.addAll(parts);
+            cut = new Cut(whole, parts.getLast());
+        }
+    }
+
+    /// Takes the rows of a failed request back. They join the rest of their group, so that requests can grow again.
+    void putBack(RowGroup rows) {
+        if (cut != null) {
+            retries.remove(cut.rest);
+        }
+        retries.add(cut == null ? rows : cut.whole);
+    }
+
+    void requestBegan(boolean hasOldRows) {
+        hasOldRowsInFlight = hasOldRows || (hasOldRowsInFlight && inFlight > 0);
         inFlight++;
     }
 
@@ -78,12 +110,16 @@ final class RowQueue {
 
     /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.
     ///
-    /// @param delay the least pause
-    void failed(long sentAtNanos, Duration delay, long now, RandomGenerator random) {
+    /// @param reply its delay is the least pause
+    void failed(long sentAtNanos, int rows, Reply.Failed reply, long now, RandomGenerator random) {
         if (failures == 0 || sentAtNanos - failedAtNanos >= 0) {
             failures++;
             failedAtNanos = now;
+            if (reply.isThrottled()) {
+                throttle.throttled(rows);
+            }
         }
+        Duration delay = reply.delay().orElse(Duration.ZERO);
         long pause = Math.max(delay.toNanos(), Backoff.USUAL.randomPauseNanos(failures - 1, random));
         retryAtNanos = now + Math.max(pause, retryAtNanos - now);
     }

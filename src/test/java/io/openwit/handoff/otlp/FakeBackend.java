@@ -69,6 +69,7 @@ public final class FakeBackend implements AutoCloseable {
     private final List<Request> taken = new CopyOnWriteArrayList<>();
     private final List<Channel> connections = new CopyOnWriteArrayList<>();
     private volatile Function<Request, Answer> answers = _ -> Answer.ok();
+    private volatile Answer toEmptyRequest = Answer.ok();
     private volatile int maxRequestBytes = Integer.MAX_VALUE;
     private volatile int port;
     private Channel listener;
@@ -241,7 +242,13 @@ public final class FakeBackend implements AutoCloseable {
                 usual.maxInFlightBytes(), usual.timeout());
     }
 
-    /// The function is called for one request at a time. It must not block: see [Answer#later].
+    /// Sets the answer to a request without rows, which is success by default.
+    public FakeBackend answerEmptyRequestsWith(Answer answer) {
+        toEmptyRequest = answer;
+        return this;
+    }
+
+    /// The function is called for one request with rows at a time. It must not block: see [Answer#later].
     public FakeBackend answerWith(Function<Request, Answer> answers) {
         this.answers = answers;
         return this;
@@ -338,7 +345,10 @@ public final class FakeBackend implements AutoCloseable {
                 requests.size(), connections.indexOf(connection), target, Map.copyOf(headers), signal,
                 parse(signal, body), body.length);
         requests.add(request);
-        act(request, body.length > maxRequestBytes ? Answer.tooLarge() : answers.apply(request), connection, send);
+        Answer answer = body.length > maxRequestBytes
+                ? Answer.tooLarge()
+                : request.rows() == 0 ? toEmptyRequest : answers.apply(request);
+        act(request, answer, connection, send);
     }
 
     /// The export response. Its fields have the same numbers for all signals.

@@ -2,6 +2,7 @@ package io.openwit.handoff.otlp;
 
 import static io.openwit.handoff.otlp.SteppedOutput.INVALID;
 import static io.openwit.handoff.otlp.SteppedOutput.TAKEN;
+import static io.openwit.handoff.otlp.SteppedOutput.THROTTLED;
 import static io.openwit.handoff.otlp.SteppedOutput.UNANSWERED;
 import static io.openwit.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,6 +32,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +90,31 @@ class OtlpRedriveTest {
         assertThatThrownBy(() -> redrive(output.letters.all(), _ -> throttled)).hasMessageContaining("429");
 
         assertThat(output.refused()).hasSize(4);
+    }
+
+    @Test
+    void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
+        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new Reply.Invalid("400 bad key")))
+                .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
+
+        assertThat(output.refused()).hasSize(4);
+    }
+
+    @Test
+    void throttledRequestsAreHalvedDownToOneRow() throws Exception {
+        output.append(IntStream.range(0, 100).mapToObj(i -> "r" + i).toArray(String[]::new));
+        output.drain(_ -> INVALID);
+
+        redrive(output.letters.all(), rows -> rows.size() > 1 ? THROTTLED : TAKEN);
+
+        assertThat(taken).hasSize(104).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aRequestLeavesOnlyWhenTheOneBeforeItIsAnswered() throws Exception {
+        redrive(output.letters.all(), rows -> rows.size() == 4 || rows.equals(List.of("a", "b")) ? INVALID : TAKEN);
+
+        assertThat(taken).containsExactly("a", "b", "c", "d");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.openwit.handoff.otlp;
 
 import static io.openwit.handoff.otlp.SteppedOutput.INVALID;
 import static io.openwit.handoff.otlp.SteppedOutput.TAKEN;
+import static io.openwit.handoff.otlp.SteppedOutput.THROTTLED;
 import static io.openwit.handoff.otlp.SteppedOutput.UNANSWERED;
 import static io.openwit.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static io.openwit.handoff.otlp.SteppedOutput.marked;
@@ -36,6 +37,7 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -147,6 +150,132 @@ class OtlpWireTest {
     }
 
     @Test
+    void oldBacklogHasOneRequestInFlightUntilItsLastRowsAreTaken() throws IOException {
+        output.maxRequestBytes = 1_000;
+        output.start().append(Signal.TRACES, SHOP, rows("old", 100));
+        output.clocks.advanceMillis(301_000);
+        output.append(Signal.TRACES, SHOP, rows("young", 500));
+
+        for (output.pass(1); !output.taken.contains("old99"); output.pass(1)) {
+            assertThat(output.open).hasSize(1);
+            output.reply(output.open.getFirst(), TAKEN);
+        }
+
+        assertThat(output.open).hasSize(4);
+    }
+
+    @Test
+    void logsThatArriveLateHaveOneRequestInFlight() throws IOException {
+        output.maxRequestBytes = 1_000;
+        output.clocks.advanceMillis(3_600_000); // the rows of a test have times near 0
+        output.start().append(rows("late", 500));
+
+        output.pass(1);
+
+        assertThat(output.open).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 70})
+    void requestAboveTheBurstIsHalvedUntilItPassesAndGrowsAgainLater(int burstRows) throws Exception {
+        output.start().append(rows("earlier", 400));
+        output.drain(_ -> TAKEN);
+        output.append(rows("r", 500));
+
+        output.drain(call -> call.rows().size() > burstRows ? THROTTLED : TAKEN);
+
+        assertThat(output.taken).hasSize(900).endsWith(rows("r", 500));
+        assertThat(output.requests).isLessThan(40 + 2 * 500 / burstRows);
+        int before = output.requests;
+        output.append(rows("s", 5_000));
+        output.drain(_ -> TAKEN);
+        assertThat(output.requests - before).isLessThan(30);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 5", "5, 60"})
+    void limitOfRequestsDoesNotMakeThemTiny(int allowed, int seconds) throws Exception {
+        output.maxRequestBytes = 4_000;
+        output.start().append(rows("r", 5_000));
+        Map<Long, Integer> requestsByPeriod = new HashMap<>();
+        List<Call> passed = new ArrayList<>();
+
+        for (int i = 0; i < 10_000 && output.taken.size() < 5_000; i++) {
+            long period = output.clocks.wallNanos() / (seconds * 1_000_000_000L);
+            output.answerAll(
+                    call -> requestsByPeriod.merge(period, 1, Integer::sum) <= allowed && passed.add(call)
+                            ? TAKEN
+                            : THROTTLED);
+            output.pass(100);
+        }
+
+        assertThat(output.taken).containsExactlyInAnyOrder(rows("r", 5_000));
+        int fullRequests = passed.stream().mapToInt(Call::bytes).sum() / output.maxRequestBytes;
+        assertThat(passed).hasSizeLessThan(2 * fullRequests);
+    }
+
+    @Test
+    void alarmSaysHowLongTheBackendLetsAQueuePause() throws IOException {
+        output.start().append("a");
+
+        output.answerAll(_ -> new Reply.Failed("429", Optional.of(Duration.ofHours(1)), false, true));
+
+        assertThat(output.alarms().get("output-failing")).contains("the queue pauses for 3600 s");
+    }
+
+    @Test
+    void refusalThatAnEmptyRequestGetsTooKeepsTheRows() throws Exception {
+        Supplier<Reply> wrongKey = () -> new Reply.Invalid("HTTP 400: bad key, request a" + output.requests);
+        output.toEmptyRequest = () -> output.requests % 5 == 0 ? UNAVAILABLE : wrongKey.get();
+        output.start().append(rows("r", 50));
+        for (int i = 0; i < 20; i++) {
+            output.answerAll(_ -> wrongKey.get());
+            output.pass(5_000);
+        }
+        output.toEmptyRequest = wrongKey;
+        output.answerAll(_ -> wrongKey.get());
+        assertThat(output.alarms().get("output-failing")).contains("HTTP 400: bad key", "a request without rows");
+
+        output.drain(_ -> TAKEN);
+
+        assertThat(output.taken).containsExactly(rows("r", 50));
+        assertThat(output.alarms()).isEmpty();
+    }
+
+    static Stream<Reply> repliesOfHealthyBackendsToAnEmptyRequest() {
+        return Stream.of(
+                TAKEN,
+                new Reply.Invalid("HTTP 422: error at least one valid stream is required for ingestion"),
+                new Reply.Invalid("HTTP 400: the request is empty"),
+                new Reply.Failed("HTTP 500: error when ingesting payload", Optional.empty(), false));
+    }
+
+    @ParameterizedTest
+    @MethodSource("repliesOfHealthyBackendsToAnEmptyRequest")
+    void badRowHoldsUpNoQueueOfAHealthyBackend(Reply toEmptyRequest) throws Exception {
+        output.toEmptyRequest = () -> toEmptyRequest;
+        output.start().append("bad", "good");
+
+        output.drain(call -> call.rows().contains("bad") ? new Reply.Invalid("HTTP 400: entry too old") : TAKEN);
+
+        assertThat(output.refused()).containsExactly("bad");
+        assertThat(output.taken).containsExactly("good");
+    }
+
+    @Test
+    void letterAndAlarmSayIfTheBackendMayHaveKeptTheRows() throws Exception {
+        output.start().append("alone");
+        output.drain(_ -> INVALID);
+        output.append("kept", "late");
+
+        output.drain(_ -> INVALID); // Mimir keeps the first point, and refuses its repeat
+
+        assertThat(output.letters.all().getFirst().reason()).isEqualTo("400 bad row");
+        assertThat(List.of(output.letters.all().getLast().reason(), output.alarms().get("dead-letters")))
+                .allSatisfy(text -> assertThat(text).contains("400 bad row; the backend may have some of these rows"));
+    }
+
+    @Test
     void refusedTenantOrSignalHoldsUpNoOther() throws IOException {
         output.headers = BY_TENANT;
         output.start().append(Signal.LOGS, BANK, "bank");
@@ -198,7 +327,7 @@ class OtlpWireTest {
 
     @Test
     void tooLargeRequestIsHalvedAndTheLimitIsRemembered() throws Exception {
-        Function<Call, Reply> backend = call -> call.bytes() > 2_000 ? new Reply.TooLarge("413", true) : TAKEN;
+        Function<Call, Reply> backend = call -> call.bytes() > 2_000 ? new Reply.TooLarge("413") : TAKEN;
         output.start().append(rows("r", 500));
         output.append("huge " + "x".repeat(3_000), "last");
         output.drain(backend);
@@ -216,7 +345,7 @@ class OtlpWireTest {
     void overloadThatLooksLikeASizeLimitMakesNoDeadLetter() throws Exception {
         output.start().append(rows("r", 50));
         for (int i = 0; i < 20; i++) {
-            output.answerAll(_ -> new Reply.TooLarge("RESOURCE_EXHAUSTED", false));
+            output.answerAll(_ -> THROTTLED);
             output.pass(5_000);
         }
 
@@ -238,7 +367,7 @@ class OtlpWireTest {
         assertThat(output.refused()).isEqualTo(bad);
         assertThat(output.taken).hasSize(897).doesNotHaveDuplicates();
         assertThat(output.letters.all()).extracting(BatchLetter::batch).containsExactly(first, third);
-        assertThat(output.letters.all().getFirst().reason()).isEqualTo("400 bad row");
+        assertThat(output.letters.all().getFirst().reason()).startsWith("400 bad row;");
         assertThat(output.counted("refused")).isEqualTo(3);
         assertThat(output.requests).isLessThan(60);
     }
@@ -286,7 +415,7 @@ class OtlpWireTest {
         output.start().wal.append(TestBatches.ofService("s".repeat(30_000), marked(rows("r", 300))));
         output.append("small");
 
-        output.drain(call -> call.bytes() > 20_000 ? new Reply.TooLarge("413", true) : TAKEN);
+        output.drain(call -> call.bytes() > 20_000 ? new Reply.TooLarge("413") : TAKEN);
 
         assertThat(output.taken).containsExactly("small");
         assertThat(output.refused()).hasSize(300);
@@ -509,7 +638,7 @@ class OtlpWireTest {
         List<String> unanswered = new ArrayList<>();
         Function<Call, Reply> honest = call -> call.rows().stream().anyMatch(row -> row.endsWith("13"))
                 ? INVALID
-                : call.bytes() > 1_500 ? new Reply.TooLarge("413", true) : TAKEN;
+                : call.bytes() > 1_500 ? new Reply.TooLarge("413") : TAKEN;
 
         for (int step = 0; step < 400; step++) {
             int choice = random.nextInt(100);
@@ -523,7 +652,9 @@ class OtlpWireTest {
                 output.start();
             } else if (!output.open.isEmpty()) {
                 Call call = output.open.get(random.nextInt(output.open.size()));
-                Reply reply = choice < 20 ? UNANSWERED : choice < 30 ? UNAVAILABLE : honest.apply(call);
+                Reply reply = choice < 20
+                        ? UNANSWERED
+                        : choice < 30 ? UNAVAILABLE : choice < 50 ? THROTTLED : honest.apply(call);
                 unanswered.addAll(reply.equals(UNANSWERED) ? call.rows() : List.of());
                 output.reply(call, reply);
             }

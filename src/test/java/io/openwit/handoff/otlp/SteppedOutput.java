@@ -37,6 +37,7 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -49,6 +50,7 @@ final class SteppedOutput implements AutoCloseable {
     static final Reply INVALID = new Reply.Invalid("400 bad row");
     static final Reply UNAVAILABLE = new Reply.Failed("503 busy", Optional.empty(), false);
     static final Reply UNANSWERED = new Reply.Failed("no answer", Optional.empty(), true);
+    static final Reply THROTTLED = new Reply.Failed("429 slow down", Optional.empty(), false, true);
 
     private static final String NAME = "out";
     private static final Pattern ROW = Pattern.compile("<(\\w+)>");
@@ -65,6 +67,9 @@ final class SteppedOutput implements AutoCloseable {
     final List<String> taken = new ArrayList<>();
 
     final List<List<WalRange>> gaps = new ArrayList<>();
+
+    /// A request without rows gets this reply at once.
+    Supplier<Reply> toEmptyRequest = () -> TAKEN;
 
     Map<String, String> headers = Map.of();
     int maxRequestBytes = OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES;
@@ -200,6 +205,10 @@ final class SteppedOutput implements AutoCloseable {
         @Override
         public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
             requests++;
+            if (request.equals(SetUpCheck.emptyRequest())) {
+                onReply.accept(toEmptyRequest.get());
+                return;
+            }
             open.add(new Call(signal, tenant, rowsOf(request.duplicate()), request.remaining(), onReply));
         }
 

@@ -6,18 +6,20 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import io.openwit.handoff.otlp.Reply;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
 
 /// The body of a backend's answer, in protobuf, JSON, HTML or plain text. It may be cut, or be none of these. The
 /// methods then return what they have found before the damage.
@@ -27,8 +29,8 @@ record AnswerBody(String type, ByteString bytes) {
 
     static final String PROTOBUF = "application/x-protobuf";
 
-    /// The transports do not read the rest of a longer body.
-    static final int MAX_BYTES = 64 << 10;
+    /// The rest of a longer body is neither read nor unpacked.
+    static final int MAX_BYTES = 1 << 20;
 
     /// Field numbers of `google.rpc.Status`, `Any`, `RetryInfo` and `Duration`.
     private static final int STATUS_MESSAGE = 2;
@@ -40,16 +42,33 @@ record AnswerBody(String type, ByteString bytes) {
     private static final int SECONDS = 1;
     private static final int NANOS = 2;
 
-    /// Field numbers that the export responses of all signals share.
-    private static final int PARTIAL_SUCCESS = 1;
-
-    private static final int REJECTED = 1;
-    private static final int ERROR_MESSAGE = 2;
-
     private static final JsonFactory JSON = new JsonFactory();
     private static final Pattern JSON_START = Pattern.compile("\\s*\\{\\s*[\"}]");
     private static final Pattern PAGE_START = Pattern.compile("(?i)\uFEFF?\\s*<(!doctype html|html|head|body)");
     private static final Pattern TITLE = Pattern.compile("(?i)<title>([^<]*)");
+
+    /// A body that cannot be unpacked is replaced by a text that says so.
+    ///
+    /// @param encoding the value of `Content-Encoding`; empty if the answer has none
+    static AnswerBody unpacked(String type, String encoding, ByteString packed) {
+        try (InputStream in = switch (packed.isEmpty() ? "" : encoding.toLowerCase(Locale.ROOT)) {
+            case "", "identity" -> packed.newInput();
+            case "gzip", "x-gzip" -> new GZIPInputStream(packed.newInput());
+            case "deflate" -> new InflaterInputStream(packed.newInput());
+            case "zstd" -> GrpcEncodings.unzstd(packed.newInput());
+            default -> throw new IOException("the encoding is not supported");
+        }) {
+            return new AnswerBody(type, ByteString.copyFrom(in.readNBytes(MAX_BYTES)));
+        } catch (IOException e) {
+            String why = Objects.requireNonNullElse(e.getMessage(), "it is cut");
+            return new AnswerBody("", ByteString.copyFromUtf8("a body in " + encoding + " cannot be unpacked: " + why));
+        }
+    }
+
+    /// As [#words], but JSON with the names of its members.
+    String quote() {
+        return isJson() ? bytes.toStringUtf8() : words();
+    }
 
     /// The backend's own words for a failure; empty if it gives none.
     String words() {
@@ -76,21 +95,6 @@ record AnswerBody(String type, ByteString bytes) {
                 .findFirst();
     }
 
-    /// The `partial_success` of an export response, with the message as the backend has sent it.
-    Reply.Taken success() {
-        if (isJson()) {
-            Map<String, String> members = jsonMembers();
-            long rejected = Stream.of("logrecords", "spans", "datapoints")
-                    .map(rows -> members.getOrDefault("partialsuccess.rejected" + rows, ""))
-                    .filter(count -> count.matches("\\d{1,18}"))
-                    .mapToLong(Long::parseLong)
-                    .sum();
-            return new Reply.Taken(rejected, members.getOrDefault("partialsuccess.errormessage", ""));
-        }
-        ByteString partial = hasType("text/") ? ByteString.EMPTY : field(bytes, PARTIAL_SUCCESS);
-        return new Reply.Taken(Math.max(0, number(partial, REJECTED)), field(partial, ERROR_MESSAGE).toStringUtf8());
-    }
-
     /// Whether the body is a web page. Some frameworks call any text HTML, so the type alone does not decide.
     boolean isPage() {
         String text = bytes.toStringUtf8();
@@ -98,9 +102,7 @@ record AnswerBody(String type, ByteString bytes) {
     }
 
     private boolean isJson() {
-        return !bytes.isEmpty() && JSON_START.matcher(bytes.toStringUtf8()).lookingAt()
-        // A line feed and a brace are also the tag and the length of a `partial_success`.
-                && (bytes.byteAt(0) != '\n' || hasType("json"));
+        return JSON_START.matcher(bytes.toStringUtf8()).lookingAt();
     }
 
     private boolean hasType(String part) {

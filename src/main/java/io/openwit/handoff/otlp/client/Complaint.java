@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /// rows must not become dead letters because of a wrong path or compression.
 ///
 /// Sources: the Collector's `otlpreceiver` and `confighttp`, VictoriaMetrics' `protoparserutil` and `httpserver`,
-/// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, and the gRPC libraries for Go, C++, .NET and Rust.
+/// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, Loki's `validation`, and the gRPC libraries for Go, C++,
+/// .NET and Rust.
 enum Complaint {
     /// The size limit of a gRPC server. A Collector passes these words on from its own backend.
     MESSAGE_SIZE(
@@ -25,6 +26,9 @@ enum Complaint {
                     + "|can't find decompressor|cannot decompress data|gzip: invalid"),
     PATH("unsupported path|unsupported content[ -]type"),
     HEADERS("^400 bad request|cannot parse common params"),
+
+    /// Loki takes no OTLP without this feature. Its answer to a request without rows does not show that.
+    SETTING("includes structured metadata, but this feature is disallowed"),
 
     /// Prometheus cannot store a point of the request. It answers most of these with 500, as for a fault of its own.
     POINT(

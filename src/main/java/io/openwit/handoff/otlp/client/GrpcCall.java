@@ -105,7 +105,10 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
         Matcher http = HTTP_STATUS.matcher(words);
         if (http.lookingAt()) {
             Optional<Duration> delay = Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(Delays::ofSeconds);
-            return replies.ofBareStatus(Integer.parseInt(http.group(1)), "the answer is not gRPC", delay);
+            int code = Integer.parseInt(http.group(1));
+            return code == 403
+                    ? replies.ofForbiddingPage("the answer is not gRPC", delay)
+                    : replies.ofBareStatus(code, "the answer is not gRPC", delay);
         }
         if (isClosed.getAsBoolean()) {
             return Replies.closed(hasLeft);

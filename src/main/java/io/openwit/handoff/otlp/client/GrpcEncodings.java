@@ -33,6 +33,10 @@ final class GrpcEncodings {
         return DecompressorRegistry.getDefaultInstance().with(new ZstdResponses(), true);
     }
 
+    static InputStream unzstd(InputStream in) throws IOException {
+        return new ZstdInputStreamNoFinalizer(in).setLongMax(MAX_ZSTD_WINDOW_LOG);
+    }
+
     private record AlreadyCompressed(String name) implements Compressor {
         @Override
         public String getMessageEncoding() {
@@ -53,7 +57,7 @@ final class GrpcEncodings {
 
         @Override
         public InputStream decompress(InputStream in) throws IOException {
-            return new ZstdInputStreamNoFinalizer(in).setLongMax(MAX_ZSTD_WINDOW_LOG);
+            return unzstd(in);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
@@ -145,8 +146,16 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private Reply replyTo(HttpResponse response) {
-        String type = response.headers().get(HttpHeaderNames.CONTENT_TYPE, "");
-        return replies.ofHttp(response.status().code(), retryAfter, new AnswerBody(type, answerBytes.toByteString()));
+        HttpHeaders headers = response.headers();
+        if (response.status().codeClass() == HttpStatusClass.REDIRECTION && headers.contains(HttpHeaderNames.LOCATION)) {
+            // The query and the user of an address may be secrets.
+            String target = headers.get(HttpHeaderNames.LOCATION).replaceAll("[?#;].*|(?<=//)[^/]*@", "");
+            return replies.ofBareStatus(response.status().code(), "moved to " + target, retryAfter);
+        }
+        return replies.ofHttp(response.status().code(), retryAfter, AnswerBody.unpacked(
+                headers.get(HttpHeaderNames.CONTENT_TYPE, ""),
+                String.join(", ", headers.getAll(HttpHeaderNames.CONTENT_ENCODING)),
+                answerBytes.toByteString()));
     }
 
     private void end(Reply reply, boolean isReusable) {

@@ -27,6 +27,8 @@ final class Replies {
     private static final String SIZE = "check max_request_bytes";
     private static final String LIMITS = "check the backend's limits";
     private static final String BACKEND = "check the backend";
+    private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
+            + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
 
     private final OtlpEndpoint endpoint;
     private final HiddenValues hidden;
@@ -45,12 +47,13 @@ final class Replies {
     ///
     /// @param retryAfter from the header of that name
     Reply ofHttp(int status, Optional<Duration> retryAfter, AnswerBody body) {
-        if (status / 100 == 2) {
-            return body.isPage()
-                    ? failed(said("HTTP " + status + " with a web page", body.words()), PATH, false)
-                    : taken(body);
+        if (status == 200 || status == 202 || status == 204) {
+            return taken("HTTP " + status, body);
         }
         String words = body.words();
+        if (status == 403 && body.isPage()) {
+            return ofForbiddingPage(words, retryAfter);
+        }
         String what = said("HTTP " + status, words);
         Optional<Duration> delay = retryAfter.or(body::retryDelay);
         Complaint complaint = Complaint.in(words);
@@ -61,7 +64,7 @@ final class Replies {
                     : refused(what, complaint);
         }
         return complaint == Complaint.MESSAGE_SIZE && delay.isEmpty()
-                ? new Reply.TooLarge(what, true)
+                ? new Reply.TooLarge(what)
                 : ofStatus(status, what, delay);
     }
 
@@ -71,25 +74,29 @@ final class Replies {
         return ofStatus(status, said("HTTP " + status, words), delay);
     }
 
+    /// For a 403 that comes from a proxy or a web server. Smaller requests bring the rows in front of a blocked one
+    /// through, so that the alarm names the right batch.
+    Reply ofForbiddingPage(String words, Optional<Duration> delay) {
+        return throttled(said("HTTP 403 with a web page", words), FIREWALL, delay);
+    }
+
     /// For a status that a gRPC backend has sent.
     ///
     /// @param body the response if the status is OK, and otherwise the `google.rpc.Status` of the trailers
     Reply ofGrpc(Status status, AnswerBody body) {
         if (status.isOk()) {
-            return taken(body);
+            return taken("OK", body);
         }
         String words = Objects.requireNonNullElseGet(status.getDescription(), body::words);
         String what = said(status.getCode().name(), words);
         Optional<Duration> delay = body.retryDelay();
         Complaint complaint = Complaint.in(words);
         if (complaint == Complaint.MESSAGE_SIZE && delay.isEmpty()) {
-            return new Reply.TooLarge(what, true);
+            return new Reply.TooLarge(what);
         }
         return switch (status.getCode()) {
             case INVALID_ARGUMENT -> refused(what, complaint);
-            // Tempo sends this code without a delay for its rate limits, too.
-            case RESOURCE_EXHAUSTED ->
-                delay.isEmpty() ? new Reply.TooLarge(what + "; " + LIMITS, false) : failed(what, LIMITS, delay, false);
+            case RESOURCE_EXHAUSTED -> throttled(what, LIMITS, delay);
             case UNAUTHENTICATED, PERMISSION_DENIED -> failed(what, ACCESS, delay, false);
             case UNIMPLEMENTED, NOT_FOUND -> failed(
                     what,
@@ -137,33 +144,43 @@ final class Replies {
         return failed(said("no answer", detail), "check the backend, protocol and " + tls, hasLeft);
     }
 
-    private Reply taken(AnswerBody body) {
-        Reply.Taken success = body.success();
-        return new Reply.Taken(success.rejectedRows(), hidden.line(success.message()));
+    /// For a status of success. A body that is not OTLP does not say whether the backend has stored the rows.
+    private Reply taken(String status, AnswerBody body) {
+        Optional<Reply.Taken> response = ExportResponse.read(body.bytes());
+        if (response.isPresent()) {
+            return new Reply.Taken(response.get().rejectedRows(), hidden.line(response.get().message()));
+        }
+        return body.isPage()
+                ? failed(said(status + " with a web page", body.words()), PATH, false)
+                : failed(said(status + " without an OTLP answer", body.quote()), "check endpoint and the backend", true);
     }
 
     /// For a status that normally blames the content.
     private static Reply refused(String what, Complaint complaint) {
         return switch (complaint) {
-            case MESSAGE_SIZE, BODY_SIZE -> new Reply.TooLarge(what, true);
+            case MESSAGE_SIZE, BODY_SIZE -> new Reply.TooLarge(what);
             case SCHEME -> failed(what, "begin endpoint with https://", false);
             case COMPRESSION -> failed(what, COMPRESSION, false);
             case PATH -> failed(what, PATH, false);
             case HEADERS -> failed(what, "check headers and endpoint", false);
+            case SETTING -> failed(what, "check the backend's settings", false);
             case POINT, OTHER -> new Reply.Invalid(what);
         };
     }
 
     private static Reply ofStatus(int status, String what, Optional<Duration> delay) {
         if (status == 413) {
-            return new Reply.TooLarge(what, true);
+            return new Reply.TooLarge(what);
+        }
+        if (status == 429) {
+            return throttled(what, LIMITS, delay);
         }
         String advice = switch (status) {
+            case 201 -> "only 200, 202 and 204 confirm a request, so check the backend's settings";
             case 401, 403, 407 -> ACCESS;
             case 404, 405, 410, 501 -> PATH;
             case 408 -> SIZE + " and the network";
             case 415 -> "check compression and protocol";
-            case 429 -> LIMITS;
             case 431 -> "check headers";
             default -> switch (status / 100) {
                 case 3 -> "redirects are not followed, so check endpoint";
@@ -171,13 +188,17 @@ final class Replies {
                 default -> PROTOCOL;
             };
         };
-        // A gateway sends these two when the answer of the backend behind it is missing.
-        return failed(what, advice, delay, status == 502 || status == 504);
+        // A gateway sends 502 and 504 when the answer of the backend behind it is missing.
+        return failed(what, advice, delay, status == 201 || status == 502 || status == 504);
     }
 
     private String said(String status, String words) {
         String line = hidden.line(words);
         return line.isEmpty() ? status : status + ": " + line;
+    }
+
+    private static Reply throttled(String what, String advice, Optional<Duration> delay) {
+        return new Reply.Failed(what + "; " + advice, delay, false, true);
     }
 
     private static Reply failed(String what, String advice, boolean isUnanswered) {

@@ -43,13 +43,15 @@ class GrpcCallTest {
     void statusOfAProxyIsReadAsOverHttpButNeverTakesOrRefusesRows() {
         try (ClientFixture client = new ClientFixture(Protocol.GRPC, startProxy())) {
             status = 413;
-            assertThat(client.send()).isEqualTo(new Reply.TooLarge("HTTP 413: the answer is not gRPC", true));
+            assertThat(client.send()).isEqualTo(new Reply.TooLarge("HTTP 413: the answer is not gRPC"));
             status = 502;
             assertThat(client.failure().isUnanswered()).isTrue();
             status = 429;
             assertThat(client.failure())
                     .returns(false, Reply.Failed::isUnanswered)
                     .returns(Optional.of(Duration.ofSeconds(3)), Reply.Failed::delay);
+            status = 403;
+            assertThat(client.failure().why()).contains("firewall", "set-aside");
             status = 400;
             assertThat(client.failure().why()).endsWith("check endpoint and protocol");
             status = 200;

@@ -1,9 +1,11 @@
 package io.openwit.handoff.otlp.client;
 
 import static io.openwit.handoff.otlp.client.ClientFixture.failed;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.luben.zstd.Zstd;
 import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.handoff.otlp.Reply;
 import io.openwit.tls.Authority;
@@ -19,6 +21,7 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -83,7 +86,7 @@ class HttpTransportTest {
             write(socket, "HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n");
         }
 
-        assertThat(reply.join()).isEqualTo(new Reply.TooLarge("HTTP 413", true));
+        assertThat(reply.join()).isEqualTo(new Reply.TooLarge("HTTP 413"));
     }
 
     @Test
@@ -113,9 +116,34 @@ class HttpTransportTest {
     @Test
     void interimAnswersAreSkippedAndABodyMayEndWithTheConnection() throws IOException {
         CompletableFuture<Reply> reply = client.start("a row");
-        answer("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 202 Accepted\r\n\r\nOK");
+        answer("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 202 Accepted\r\n\r\n{}");
 
         assertThat(reply.join()).isEqualTo(TAKEN);
+    }
+
+    @Test
+    void compressedAnswerIsUnpacked() throws IOException {
+        byte[] partial = "{\"partialSuccess\": {\"rejectedLogRecords\": 2}}".getBytes(UTF_8);
+        byte[] packed = gzip(partial);
+
+        assertThat(replyTo("gzip", packed)).isEqualTo(new Reply.Taken(2, ""));
+        assertThat(replyTo("zstd", Zstd.compress(partial))).isEqualTo(new Reply.Taken(2, ""));
+        assertThat(replyTo("gzip", gzip(new byte[0]))).isEqualTo(TAKEN);
+        assertThat(replyTo("br", new byte[0])).isEqualTo(TAKEN);
+        assertThat(failed(replyTo("gzip", gzip("<html><title>Login".getBytes(UTF_8)))).why()).contains("page: Login");
+        assertThat(failed(replyTo("br", partial)).why()).contains("a body in br cannot be unpacked");
+        assertThat(failed(replyTo("gzip", Arrays.copyOf(packed, packed.length - 3))).why()).contains("it is cut");
+        assertThat(failed(replyTo("zstd", Arrays.copyOf(Zstd.compress(partial), 12))).why()).contains("unpacked");
+        assertThat(failed(replyTo("gzip", gzip(" ".repeat(2 * AnswerBody.MAX_BYTES).getBytes(UTF_8)))).why())
+                .contains("without an OTLP answer");
+    }
+
+    @Test
+    void redirectNamesItsTargetWithoutSecrets() throws IOException {
+        CompletableFuture<Reply> reply = client.start("a row");
+        answer("HTTP/1.1 308 Moved\r\nLocation: https://me:pw@eu.example/otlp/v1/logs?key=1\r\n\r\n");
+
+        assertThat(failed(reply.join()).why()).startsWith("HTTP 308: moved to https://eu.example/otlp/v1/logs; ");
     }
 
     @Test
@@ -188,6 +216,16 @@ class HttpTransportTest {
         client = new ClientFixture(Protocol.HTTP, URI.create(scheme + "://127.0.0.1:" + server.getLocalPort()));
     }
 
+    private Reply replyTo(String encoding, byte[] body) throws IOException {
+        CompletableFuture<Reply> reply = client.start("a row");
+        answer("HTTP/1.0 200 OK\r\nContent-Encoding: " + encoding + "\r\n\r\n" + new String(body, ISO_8859_1));
+        return reply.join();
+    }
+
+    private static byte[] gzip(byte[] content) {
+        return RequestCompressor.gzipByJdk(content, 0, content.length).array();
+    }
+
     /// Answers the request of a new connection, and closes the connection.
     ///
     /// @return the head of the request
@@ -216,6 +254,6 @@ class HttpTransportTest {
     }
 
     private static void write(Socket socket, String bytes) throws IOException {
-        socket.getOutputStream().write(bytes.getBytes(UTF_8));
+        socket.getOutputStream().write(bytes.getBytes(ISO_8859_1));
     }
 }

@@ -115,8 +115,7 @@ class OtlpClientsTest {
                 Reply.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
         assertThat(replyTo(Answer.invalid("long ".repeat(15_000)))).isInstanceOfSatisfying(
                 Reply.Invalid.class, invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
-        assertThat(replyTo(Answer.tooLarge()))
-                .isInstanceOfSatisfying(Reply.TooLarge.class, large -> assertThat(large.isCertain()).isTrue());
+        assertThat(replyTo(Answer.tooLarge())).isInstanceOf(Reply.TooLarge.class);
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(7)))).delay()).contains(Duration.ofSeconds(7));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofDays(900)))).delay()).contains(Duration.ofHours(1));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(-5)))).delay()).contains(Duration.ZERO);

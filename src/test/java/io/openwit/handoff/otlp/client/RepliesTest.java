@@ -1,5 +1,6 @@
 package io.openwit.handoff.otlp.client;
 
+import static io.openwit.handoff.otlp.client.ClientFixture.failed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +17,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The words are those of real backends.
 class RepliesTest {
@@ -50,7 +52,12 @@ class RepliesTest {
             302 |                                                                              | redirects
             403 | no                                                                           | token_file
             415 | no                                                                           | compression
-            429 | ingestion rate limit exceeded                                                | limits
+            429 | ingestion rate limit exceeded                                                | smaller
+            403 | <html><title>Blocked</title>                                                 | smaller
+            400 | stream '{a="b"}' includes structured metadata, but this feature is disallowed| settings
+            201 |                                                                              | unanswered
+            206 |                                                                              | protocol
+            260 | ingestion blocked for user 'shop'                                            | protocol
             500 | no                                                                           | backend
             500 | invalid temporality and type combination for metric "d"                      | invalid
             500 | label name is empty                                                          | invalid
@@ -75,7 +82,7 @@ class RepliesTest {
             RESOURCE_EXHAUSTED | SERVER: Received message larger than max (5 vs. 4)         | too large
             RESOURCE_EXHAUSTED | the message is larger than 1024 bytes                      | too large
             OUT_OF_RANGE       | Error, decoded message length too large: found 5 bytes     | too large
-            RESOURCE_EXHAUSTED | RATE_LIMITED: ingestion rate limit exceeded                | perhaps
+            RESOURCE_EXHAUSTED | RATE_LIMITED: ingestion rate limit exceeded                | smaller
             UNIMPLEMENTED      | grpc: Decompressor is not installed for grpc-encoding "x"  | compression
             PERMISSION_DENIED  | no                                                         | token_file
             INTERNAL           | no                                                         | backend
@@ -90,15 +97,54 @@ class RepliesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             text/html        |                                                                        | 0 |
-            text/html        | OK                                                                     | 0 |
+            application/json | {"partialSuccess": null, "error": null, "id": [1]}                     | 0 |
             application/json | {"partialSuccess": {}}                                                 | 0 |
             application/json | {"partialSuccess": {"rejectedSpans": "3", "errorMessage": "old"}}      | 3 | old
             text/plain       | {"partial_success": {"rejected_data_points": 4, "error_message": null}}| 4 |
-            application/json | {"partialSuccess": {"rejectedLogRecords": -1, "errorMessage": "<b>", x | 0 | <b>
             """)
-    void successMayBeJsonOrAnyText(String type, String body, long rejected, String message) {
+    void successIsEmptyOrAnExportResponse(String type, String body, long rejected, String message) {
         assertThat(http(200, type, ByteString.copyFromUtf8(body == null ? "" : body)))
                 .isEqualTo(new Reply.Taken(rejected, message == null ? "" : message));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {" \r\n", "\n{ }\n", "\n\0"})
+    void whiteSpaceAndEmptyMessagesTakeAllRows(String body) {
+        assertThat(http(200, "", ByteString.copyFromUtf8(body))).isEqualTo(new Reply.Taken(0, ""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "OK", "hi", "null", "[]", "{} {}", "{\"success\":false,\"error\":\"invalid api key\"}", "{\"status\":\"ok\"}",
+        "{\"checks\":[]}", "{\"partialSuccess\":{},\"error\":{\"code\":7}}", "{\"partialSuccess\":{\"dropped\":7}}",
+        "{\"partialSuccess\":{\"rejectedSpans\":-1}}", "{\"partialSuccess\":{\"rejectedSpans\":1", "{\"partialSuccess\":7}",
+    })
+    void anyOtherTextKeepsTheRowsAndIsQuoted(String body) {
+        ByteString bytes = ByteString.copyFromUtf8(body);
+
+        assertThat(List.of(http(200, "", bytes), replies.ofGrpc(Status.OK, new AnswerBody("", bytes))))
+                .allSatisfy(reply -> assertThat(failed(reply).why()).contains("without an OTLP answer: " + body));
+    }
+
+    @Test
+    void protobufThatIsNoWholeExportResponseKeepsTheRows() {
+        ByteString status = com.google.rpc.Status.newBuilder().setCode(3).setMessage("blocked").build().toByteString();
+        ExportLogsServiceResponse.Builder response = ExportLogsServiceResponse.newBuilder();
+        response.getPartialSuccessBuilder().setRejectedLogRecords(7).setErrorMessage("old");
+        ByteString whole = response.build().toByteString();
+
+        assertThat(failed(http(200, "", status)).why()).contains("blocked");
+        assertThat(failed(http(260, "", status)).why()).contains("HTTP 260: blocked");
+        failed(http(200, "", whole.substring(0, whole.size() - 1)));
+        failed(http(200, "", ByteString.copyFromUtf8("\n\2hi")));
+        assertThat(http(200, "", whole.concat(ByteString.copyFromUtf8("hi")))).isEqualTo(new Reply.Taken(7, "old"));
+    }
+
+    @Test
+    void forbiddingPageNamesAFirewallAndTheWayPastIt() {
+        Reply reply = http(403, "text/html", ByteString.copyFromUtf8("<html><title>Blocked</title>"));
+
+        assertThat(failed(reply).why()).contains("Blocked", "firewall", "deadletter set-aside");
     }
 
     @Test
@@ -144,7 +190,8 @@ class RepliesTest {
         return switch (reply) {
             case Reply.Taken _ -> "taken";
             case Reply.Invalid _ -> "invalid";
-            case Reply.TooLarge large -> large.isCertain() ? "too large" : "perhaps";
+            case Reply.TooLarge _ -> "too large";
+            case Reply.Failed failed when failed.isThrottled() -> "smaller";
             case Reply.Failed failed ->
                 failed.isUnanswered() ? "unanswered" : failed.why().substring(failed.why().lastIndexOf(';'));
         };
