@@ -24,6 +24,7 @@ import org.apache.iceberg.PartitionSpec;
 import org.apache.iceberg.Snapshot;
 import org.apache.iceberg.SnapshotParser;
 import org.apache.iceberg.Table;
+import org.apache.iceberg.TableMetadata;
 import org.apache.iceberg.types.Types.NestedField;
 
 /// The table of a signal, as it was loaded. A commit through [#iceberg] brings it up to date.
@@ -100,7 +101,11 @@ public final class LakeTable {
     }
 
     VersionHint version() {
-        return VersionHint.ofMetadata(((HasTableOperations) table).operations().current().metadataFileLocation());
+        return VersionHint.ofMetadata(metadata().metadataFileLocation());
+    }
+
+    TableMetadata metadata() {
+        return ((HasTableOperations) table).operations().current();
     }
 
     /// A name that no object has had, so that no upload replaces another.

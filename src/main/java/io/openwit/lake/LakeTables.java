@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -29,6 +30,7 @@ import org.apache.iceberg.exceptions.ForbiddenException;
 import org.apache.iceberg.exceptions.NoSuchTableException;
 import org.apache.iceberg.exceptions.NotAuthorizedException;
 import org.apache.iceberg.exceptions.NotFoundException;
+import org.apache.iceberg.exceptions.RESTException;
 import org.apache.iceberg.jdbc.UncheckedSQLException;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +85,7 @@ public final class LakeTables implements Closeable {
                     throw known;
                 }
             }
-            throw new IOException(e.getClass().getSimpleName() + ": " + OneLine.of(String.valueOf(e.getMessage())), e);
+            throw new IOException(OneLine.of(Objects.requireNonNullElse(e.getMessage(), e.toString())), e);
         }
     }
 
@@ -106,10 +108,16 @@ public final class LakeTables implements Closeable {
     ///
     /// @throws LakeSetBackException the warehouse has the table, and the catalog does not
     public LakeTable load(Signal signal) throws IOException {
+        Catalog used = checked(this::catalog);
         try {
-            return checked(() -> new LakeTable(signal, loadOrCreate(signal)));
+            return checked(() -> new LakeTable(signal, loadOrCreate(used, signal)));
         } catch (IOException e) {
-            forgetJdbcCatalog();
+            if (config.catalog().isEmpty()) {
+                // After a failure an empty Postgres may answer, and only a new catalog creates its tables there.
+                forgetJdbcCatalog();
+            } else if (endsSession(used, e)) {
+                return checked(() -> new LakeTable(signal, loadOrCreate(catalog(), signal)));
+            }
             throw e;
         }
     }
@@ -125,8 +133,7 @@ public final class LakeTables implements Closeable {
         return last.table;
     }
 
-    private Table loadOrCreate(Signal signal) throws IOException {
-        Catalog current = catalog();
+    private Table loadOrCreate(Catalog current, Signal signal) throws IOException {
         TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
         try {
             return current.loadTable(name);
@@ -193,12 +200,25 @@ public final class LakeTables implements Closeable {
         LOG.info("table registered: table=" + name + " metadata=" + metadata);
     }
 
-    /// After a failure an empty Postgres may answer, and only a new catalog creates its tables there. The catalog has
-    /// no connections of its own.
+    /// The catalog has no connections of its own.
     private synchronized void forgetJdbcCatalog() {
-        if (config.catalog().isEmpty()) {
-            catalog = null;
+        catalog = null;
+    }
+
+    /// Closes a REST catalog that has answered with an error. Iceberg never asks for a token again after a refresh has
+    /// failed, and catalogs refuse an expired token with 401, 403 or 419.
+    ///
+    /// @return whether this or another thread has closed it
+    private synchronized boolean endsSession(Catalog used, IOException failure) throws IOException {
+        OpenCatalog open = catalog;
+        if (open == null || !open.catalog().equals(used)) {
+            return true;
         }
+        if (failure.getCause() instanceof RESTException) {
+            catalog = null;
+            open.connections().close();
+        }
+        return catalog == null;
     }
 
     private synchronized Catalog catalog() {

@@ -26,8 +26,8 @@ public final class TableRepair {
     public Optional<VersionHint> hintAhead() throws IOException {
         Optional<VersionHint> hint = VersionHint.read(lake.objects(), directory());
         try {
-            VersionHint ofCatalog = lake.tables().load(signal).version();
-            return hint.filter(its -> its.isAheadOf(ofCatalog));
+            LakeTable table = lake.tables().load(signal);
+            return hint.isPresent() && hint.get().isAheadOf(table, lake) ? hint : Optional.empty();
         } catch (LakeSetBackException _) {
             return hint;
         }
@@ -35,7 +35,7 @@ public final class TableRepair {
 
     /// Points the catalog to the hinted metadata. If this is interrupted, the catalog may lack the table.
     public void register(VersionHint hint) throws IOException {
-        ObjectUrl metadata = directory().resolve("metadata/" + hint.name() + VersionHint.METADATA_SUFFIX);
+        ObjectUrl metadata = hint.metadataIn(directory());
         if (lake.objects().size(metadata).isEmpty()) {
             throw new IOException(VersionHint.urlIn(directory()) + " names " + metadata + ", which is missing");
         }

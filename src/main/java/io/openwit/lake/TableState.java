@@ -62,7 +62,7 @@ public record TableState(
     private static void checkNotSetBack(Lake lake, Optional<VersionHint> hint, LakeTable table, Backlog backlog)
             throws IOException {
         String name = table.signal().label();
-        if (hint.isPresent() && hint.get().isAheadOf(table.version())) {
+        if (hint.isPresent() && hint.get().isAheadOf(table, lake)) {
             throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
                     + name + ", but the warehouse has " + hint.get().name());
         }

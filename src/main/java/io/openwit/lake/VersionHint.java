@@ -7,16 +7,25 @@ import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.iceberg.TableMetadata;
+import org.apache.iceberg.TableMetadataParser;
+import org.apache.iceberg.exceptions.NotFoundException;
+import org.apache.iceberg.io.InputFile;
 
 /// The content of `metadata/version-hint.text`: the name of a table's newest metadata, such as `00012-UUID`. DuckDB and
 /// PyIceberg find the table by it, without a catalog. It also shows that a catalog was set back.
 public record VersionHint(String name) {
     static final String METADATA_SUFFIX = ".metadata.json";
 
-    private static final Pattern NUMBERED = Pattern.compile("([0-9]{1,18})-.*");
+    /// Iceberg's own names. The REST specification prescribes none, and Nessie gives every file the number 0.
+    private static final Pattern NUMBERED = Pattern.compile("([0-9]{5,18})-\\p{XDigit}{8}-.*");
 
     static VersionHint ofMetadata(String location) {
         String file = location.substring(location.lastIndexOf('/') + 1);
@@ -40,13 +49,44 @@ public record VersionHint(String name) {
         return table.resolve("metadata/version-hint.text");
     }
 
-    /// Whether a catalog with the other metadata lacks the commit of this one.
+    ObjectUrl metadataIn(ObjectUrl table) {
+        return table.resolve("metadata/" + name + METADATA_SUFFIX);
+    }
+
+    /// Whether the catalog lacks the commit of this hint.
     ///
-    /// @param ofCatalog loaded after this hint was read
-    boolean isAheadOf(VersionHint ofCatalog) {
-        Matcher mine = NUMBERED.matcher(name);
-        Matcher other = NUMBERED.matcher(ofCatalog.name);
-        return !equals(ofCatalog) && mine.matches() && other.matches()
-                && Long.parseLong(mine.group(1)) >= Long.parseLong(other.group(1));
+    /// @param table loaded after this hint was read
+    boolean isAheadOf(LakeTable table, Lake lake) throws IOException {
+        TableMetadata ofCatalog = table.metadata();
+        Set<VersionHint> known = historyOf(ofCatalog);
+        if (known.contains(this)) {
+            return false;
+        }
+        String location = metadataIn(lake.config().directoryOf(table.signal())).toString();
+        InputFile file = new ObjectFiles(lake.objects()).newInputFile(location);
+        return LakeTables.checked(() -> {
+            try {
+                TableMetadata hinted = TableMetadataParser.read(file);
+                // A log that has an ancestor of the hinted file but not the file itself has taken another way.
+                return !Collections.disjoint(known, historyOf(hinted))
+                        || hinted.lastSequenceNumber() > ofCatalog.lastSequenceNumber()
+                        || !Objects.equals(hinted.uuid(), ofCatalog.uuid());
+            } catch (ObjectFiles.MetadataOutOfReachException e) {
+                throw e;
+            } catch (NotFoundException _) {
+                // Superseded metadata is deleted, so only a higher number shows that this file was newer.
+                Matcher mine = NUMBERED.matcher(name);
+                Matcher other = NUMBERED.matcher(table.version().name);
+                return mine.matches() && other.matches()
+                        && Long.parseLong(mine.group(1)) > Long.parseLong(other.group(1));
+            }
+        });
+    }
+
+    /// The metadata itself, and the earlier versions that its log has.
+    private static Set<VersionHint> historyOf(TableMetadata metadata) {
+        Set<VersionHint> versions = new HashSet<>(Set.of(ofMetadata(metadata.metadataFileLocation())));
+        metadata.previousFiles().forEach(earlier -> versions.add(ofMetadata(earlier.file())));
+        return versions;
     }
 }

@@ -145,6 +145,26 @@ class RestCatalogTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {401, 403, 419})
+    void tokenThatExpiresDuringAnOutageOfItsIssuerIsReplacedAfterwards(int status) throws Exception {
+        Lake lake = node("s1", Map.of("credential", "client:secret"));
+        server.statusOfRefusal = status;
+        server.givesTokens = false;
+        assertThatIOException().isThrownBy(lake.tables()::findRefusal);
+        server.givesTokens = true;
+        new SteppedPublisher(lake).publish(batch(1));
+
+        server.token = "second";
+        server.givesTokens = false;
+        assertThatIOException().isThrownBy(() -> committer(lake).commit(Signal.LOGS));
+        server.givesTokens = true;
+
+        committer(lake).commit(Signal.LOGS);
+        server.token = "third";
+        assertThat(rows(lake, Expressions.alwaysTrue())).isEqualTo(ROWS);
+    }
+
     @Test
     void wrongTokenEndsTheStartWithOneLine() throws Exception {
         List<String> command = new ArrayList<>(List.of("run", "--role", "storage"));
@@ -174,9 +194,13 @@ class RestCatalogTest {
     }
 
     private Lake node(String name) {
+        return node(name, Map.of("token", RestServer.TOKEN));
+    }
+
+    private Lake node(String name, Map<String, String> properties) {
         LakeConfig config = new LakeConfig(
                 ObjectUrl.of(dir.resolve("rest")), "openwit", Duration.ofSeconds(1), 1 << 20, Optional.of(address()),
-                Map.of("token", RestServer.TOKEN));
+                properties);
         opened.add(Lake.open(new NodeId(name), config, jdbc.lake.objects(), jdbc.database, RunningStorage.CLOCKS));
         return opened.getLast();
     }

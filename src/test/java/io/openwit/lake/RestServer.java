@@ -40,6 +40,14 @@ public final class RestServer implements Closeable {
     /// Replaces the answer to the next commit, after the catalog has applied it; 0 for none.
     final AtomicInteger statusOfCommit = new AtomicInteger();
 
+    /// The valid token, which `/v1/oauth/tokens` hands out to any client.
+    volatile String token = TOKEN;
+
+    /// The answer to a request with another token.
+    volatile int statusOfRefusal = HttpServletResponse.SC_UNAUTHORIZED;
+
+    volatile boolean givesTokens = true;
+
     private final Server server = new Server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     private final int port;
 
@@ -64,10 +72,18 @@ public final class RestServer implements Closeable {
 
     private void filter(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        if (!("Bearer " + TOKEN).equals(request.getHeader("Authorization"))) {
-            response.setStatus(HttpServletResponse.SC_UNAUTHORIZED);
+        if (request.getRequestURI().endsWith("/oauth/tokens")) {
+            response.setStatus(givesTokens ? HttpServletResponse.SC_OK : HttpServletResponse.SC_SERVICE_UNAVAILABLE);
+            response.getWriter().print(givesTokens
+                    ? "{\"access_token\": \"" + token + "\", \"token_type\": \"bearer\"}"
+                    : "{\"error\": \"temporarily_unavailable\"}");
+            return;
+        }
+        if (!("Bearer " + token).equals(request.getHeader("Authorization"))) {
+            response.setStatus(statusOfRefusal);
             response.getWriter().print("""
-                    {"error": {"code": 401, "type": "NotAuthorizedException", "message": "unknown token"}}""");
+                    {"error": {"code": %d, "type": "NotAuthorizedException", "message": "unknown token"}}"""
+                    .formatted(statusOfRefusal));
             return;
         }
         boolean isCommit = request.getMethod().equals("POST") && request.getRequestURI().contains("/tables/");
