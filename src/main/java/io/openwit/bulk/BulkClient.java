@@ -1,9 +1,11 @@
 package io.openwit.bulk;
 
 import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
 import io.openwit.bulk.AppendResponse.Hello;
 import io.openwit.model.Backoff;
 import io.openwit.model.Batch;
@@ -22,6 +24,7 @@ import io.openwit.model.Recogniser;
 import io.openwit.model.RowMask;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
+import io.openwit.network.GrpcChannels;
 import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.io.UncheckedIOException;
@@ -127,9 +130,11 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         health = new NodeHealth(clocks);
         hangs = new HangWatch(clocks);
         retryNanos = clocks.monotonicNanos();
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(config.host(), config.port());
-        config.tls().ifPresentOrElse(tls -> builder.sslContext(tls.forGrpc()), builder::usePlaintext);
-        channel = builder.executor(virtualThreads)
+        ChannelCredentials credentials = config.tls()
+                .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
+                .orElseGet(InsecureChannelCredentials::create);
+        channel = GrpcChannels.to(config.host(), config.port(), credentials, Optional.empty())
+                .executor(virtualThreads)
                 .flowControlWindow(BulkMethod.WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .keepAliveTime(KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)

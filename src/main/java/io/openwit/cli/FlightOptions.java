@@ -53,6 +53,7 @@ final class FlightOptions {
                 Handoff.MAX_WINDOW,
                 compression,
                 tls.read(Optional.ofNullable(serverCertificate), Optional.empty()),
+                Optional.empty(),
                 Optional.empty());
     }
 }

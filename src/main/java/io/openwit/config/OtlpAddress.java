@@ -3,10 +3,12 @@ package io.openwit.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.config.ValueType.WrongValueException;
+import io.openwit.network.Hosts;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -77,6 +79,10 @@ public record OtlpAddress(
     static OtlpAddress parse(String text) {
         Scheme scheme = Scheme.of(text);
         URI uri = uri(text.substring(scheme.prefix.length()));
+        String host = Objects.requireNonNull(Hosts.of(uri));
+        if (scheme.namesTls() && host.contains("_")) {
+            throw new WrongValueException(Hosts.NOT_FOR_TLS);
+        }
         String path = uri.getRawPath().replaceFirst("/+$", "");
         Matcher signal = SIGNAL_PATH.matcher(path);
         if (signal.find()) {
@@ -85,11 +91,11 @@ public record OtlpAddress(
         }
         return new OtlpAddress(
                 scheme,
-                uri.getHost(),
-                uri.getPort(),
+                host,
+                Hosts.portOf(uri),
                 path,
                 Optional.ofNullable(uri.getRawQuery()).filter(query -> !query.isEmpty()),
-                Optional.ofNullable(uri.getUserInfo()).filter(user -> !user.isEmpty()));
+                Hosts.credentialsOf(uri).filter(user -> !user.isEmpty()));
     }
 
     /// @param rest an endpoint without its scheme
@@ -100,15 +106,11 @@ public record OtlpAddress(
         } catch (URISyntaxException _) {
             throw new WrongValueException(NOT_A_URL); // the exception quotes the text
         }
-        if (uri.getHost() == null && rest.matches("([^/@]*@)?[^/@:]*_[^@]*")) {
-            throw new WrongValueException("has an underscore in its host, which a URL does not allow: give the backend"
-                    + " another name, or write its address");
-        }
         // With an unencoded slash in the password, the rest of the password would count as the path, which is shown.
-        if (uri.getHost() == null || uri.getRawFragment() != null || uri.getRawPath().contains("@")) {
+        if (Hosts.of(uri) == null || uri.getRawFragment() != null || uri.getRawPath().contains("@")) {
             throw new WrongValueException(NOT_A_URL);
         }
-        if (uri.getPort() == 0 || uri.getPort() > 65_535) {
+        if (Hosts.portOf(uri) == 0 || Hosts.portOf(uri) > 65_535) {
             throw new WrongValueException("must have a port from 1 to 65535");
         }
         return uri;

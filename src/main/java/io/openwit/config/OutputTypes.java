@@ -4,6 +4,7 @@ import io.openwit.config.ValueType.WrongValueException;
 import io.openwit.config.YamlValue.Items;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.model.TenantId;
+import io.openwit.network.Hosts;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -37,7 +38,11 @@ final class OutputTypes {
                 if (text.contains("@") || text.contains("?")) {
                     throw new WrongValueException("takes neither credentials nor a query: set flight.token_file");
                 }
-                return FlightEndpoint.parse(text);
+                FlightEndpoint endpoint = FlightEndpoint.parse(text);
+                if (endpoint.tls() && endpoint.host().contains("_")) {
+                    throw new WrongValueException(Hosts.NOT_FOR_TLS);
+                }
+                return endpoint;
             }, FlightEndpoint::toString);
 
     /// A severity number of OpenTelemetry.

@@ -5,6 +5,7 @@ import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Items;
 import io.openwit.config.YamlValue.Text;
 import io.openwit.model.NodeId;
+import io.openwit.network.Hosts;
 import io.openwit.objects.ObjectUrl;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -54,8 +55,12 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
 
     static final ValueType<URI> HTTP_URL = ofText("http://HOST:PORT or https://HOST, without a password", text -> {
         URI url = URI.create(text);
-        if (!text.matches("https?://.*") || url.getHost() == null || url.getUserInfo() != null) {
+        String host = Hosts.of(url);
+        if (!text.matches("https?://.*") || host == null || Hosts.credentialsOf(url).isPresent()) {
             throw new IllegalArgumentException();
+        }
+        if (text.startsWith("https") && host.contains("_")) {
+            throw new WrongValueException(Hosts.NOT_FOR_TLS);
         }
         return url;
     }, URI::toString);

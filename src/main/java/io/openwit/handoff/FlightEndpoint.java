@@ -1,5 +1,6 @@
 package io.openwit.handoff;
 
+import io.openwit.network.Hosts;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -64,10 +65,11 @@ public record FlightEndpoint(String host, int port, boolean tls) {
             throw new IllegalArgumentException(
                     "a Flight endpoint begins with grpc://, grpc+tcp:// or grpc+tls://, not " + scheme + "://");
         }
-        if (uri.getHost() == null) {
+        String host = Hosts.of(uri);
+        if (host == null) {
             throw new IllegalArgumentException("a Flight endpoint names a host, as in grpc://host:9401: " + text);
         }
-        return new FlightEndpoint(uri.getHost(), uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort(), tls);
+        return new FlightEndpoint(host, Hosts.portOf(uri) < 0 ? DEFAULT_PORT : Hosts.portOf(uri), tls);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.openwit.handoff;
 
+import io.openwit.network.Proxies;
 import io.openwit.tls.ClientTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.Optional;
 ///     [Handoff#MAX_WINDOW]
 /// @param tls for an endpoint with TLS; empty for the JVM's trust store and no client certificate
 /// @param inside the endpoint, if it is in this process; `tokenFile` and `tls` are not used then
+/// @param ofOutput the proxies that an output follows; empty for storage, which is reached directly
 public record HandoffConfig(
         FlightEndpoint endpoint,
         Optional<Path> tokenFile,
@@ -28,7 +30,8 @@ public record HandoffConfig(
         int maxBatches,
         Compression compression,
         Optional<ClientTls> tls,
-        Optional<StorageInside> inside) {
+        Optional<StorageInside> inside,
+        Optional<Proxies> ofOutput) {
     public static final int DEFAULT_STREAM_BATCHES = 256;
     public static final long DEFAULT_MAX_IN_FLIGHT_BYTES = 32L << 20;
     public static final Duration DEFAULT_ANSWER_TIMEOUT = Duration.ofSeconds(30);
@@ -55,7 +58,7 @@ public record HandoffConfig(
             Compression compression) {
         this(
                 endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, maxBatches,
-                compression, Optional.empty(), Optional.empty());
+                compression, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /// With LZ4 and the largest window.
@@ -92,7 +95,7 @@ public record HandoffConfig(
     public HandoffConfig with(Optional<ClientTls> newTls, int newMaxBatches) {
         return new HandoffConfig(
                 endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, newMaxBatches,
-                compression, newTls, inside);
+                compression, newTls, inside, Optional.of(Proxies.OF_PROCESS));
     }
 
     /// How the buffers of a batch are compressed: `handoff.flight.compression`.

@@ -4,19 +4,23 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
 import io.grpc.Drainable;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.KnownLength;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.openwit.model.GrpcMethod;
 import io.openwit.model.Signal;
+import io.openwit.network.GrpcChannels;
+import io.openwit.network.Hosts;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
 import java.io.ByteArrayInputStream;
@@ -52,13 +56,11 @@ public final class GrpcSender implements Sender {
     public GrpcSender(URI target, Optional<ClientTls> tls, Map<String, String> headers, Executor executor) {
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(target.getHost(), target.getPort());
-        if (LoadOptions.isEncrypted(target)) {
-            tls.ifPresentOrElse(clientTls -> builder.sslContext(clientTls.forGrpc()), builder::useTransportSecurity);
-        } else {
-            builder.usePlaintext();
-        }
-        channel = builder.disableRetry()
+        ChannelCredentials credentials = LoadOptions.isEncrypted(target)
+                ? NettySslContextChannelCredentials.create(tls.orElseGet(ClientTls::ofJvm).forGrpc())
+                : InsecureChannelCredentials.create();
+        channel = GrpcChannels.to(String.valueOf(Hosts.of(target)), Hosts.portOf(target), credentials, Optional.empty())
+                .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .executor(executor)
                 .build();

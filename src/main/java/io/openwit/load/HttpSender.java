@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.model.Clocks;
+import io.openwit.network.Hosts;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -59,7 +61,12 @@ public final class HttpSender implements Sender {
 
     @Override
     public Answer send(Export request, long timeoutNanos) throws InterruptedException {
-        URI address = URI.create(base + request.signal().label());
+        URI address;
+        try {
+            address = Hosts.resolved(URI.create(base + request.signal().label()));
+        } catch (UnknownHostException e) {
+            return Answer.Again.unanswered("unknown host: " + e.getMessage());
+        }
         HttpRequest.Builder builder = HttpRequest.newBuilder(address)
                 .header("Content-Type", PROTOBUF)
                 .POST(new BorrowedBody(request.gzip() ? gzip(request.body()) : request.body()));

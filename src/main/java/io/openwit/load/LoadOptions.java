@@ -2,6 +2,7 @@ package io.openwit.load;
 
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.network.Hosts;
 import io.openwit.tls.ClientTls;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -146,8 +147,8 @@ public record LoadOptions(
             throw new IllegalArgumentException(form, e);
         }
         boolean known = SCHEMES.contains(uri.getScheme());
-        require(known && uri.getHost() != null && uri.getPort() >= 1 && uri.getPort() <= 65_535, form);
-        require(uri.getQuery() == null && uri.getFragment() == null && uri.getUserInfo() == null, form);
+        require(known && Hosts.of(uri) != null && Hosts.portOf(uri) >= 1 && Hosts.portOf(uri) <= 65_535, form);
+        require(uri.getQuery() == null && uri.getFragment() == null && Hosts.credentialsOf(uri).isEmpty(), form);
         return uri;
     }
 

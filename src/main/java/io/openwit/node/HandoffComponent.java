@@ -87,6 +87,10 @@ final class HandoffComponent {
                 letter -> config(endpointOf(letter)), wiring.get(ConfigKeys.FLIGHT_GIVE_UP_AFTER), _ -> {}));
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
+                if (wiring.config().isIsolated()) {
+                    throw new IOException("--isolated cannot cut off " + to + ", an endpoint of an earlier"
+                            + " configuration that is still owed batches: add it to handoff.flight.endpoints");
+                }
                 LOG.warning("batches still go to an endpoint that is not configured: endpoint=" + to
                         + "; if it has gone for good, set another address for it: handoff.flight.endpoints: ["
                         + to.name() + "=grpc://host:port, …]");
@@ -166,7 +170,8 @@ final class HandoffComponent {
                 Handoff.MAX_WINDOW / endpoints,
                 wiring.get(ConfigKeys.FLIGHT_COMPRESSION),
                 wiring.tls().toStorage(),
-                inside);
+                inside,
+                Optional.empty());
     }
 
     /// The endpoint that has refused the letter, also if it has moved, or the tenant's present endpoint if that one is
@@ -240,6 +245,10 @@ final class HandoffComponent {
 
     List<Follower> followers() {
         return senders.stream().map(Sender::follower).toList();
+    }
+
+    List<Handoff> handoffs() {
+        return senders.stream().map(Sender::handoff).toList();
     }
 
     /// The positions up to which each endpoint was sent batches, and has answered them.

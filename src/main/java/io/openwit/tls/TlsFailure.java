@@ -1,6 +1,7 @@
 package io.openwit.tls;
 
 import io.netty.handler.ssl.NotSslRecordException;
+import io.openwit.network.Hosts;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -39,6 +40,9 @@ public final class TlsFailure {
             if (message.startsWith("No subject alternative") || message.startsWith("No name matching")) {
                 return Optional.of("the server's certificate is for other names (" + message
                         + "): connect to a name that it has");
+            }
+            if (message.startsWith("Illegal given domain name") && message.contains("_")) {
+                return Optional.of("the server's address " + Hosts.NOT_FOR_TLS);
             }
             if (message.contains(ALERT + "certificate")
                     || message.contains(ALERT + "bad_certificate")) {

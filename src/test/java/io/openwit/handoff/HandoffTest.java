@@ -19,6 +19,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.network.MockProxy;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HandoffTest {
@@ -359,6 +361,33 @@ class HandoffTest {
             append(TestBatches.logs(ACME, "b"));
 
             awaitStored();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Acknowledge.class)
+    void anOutputGoesThroughTheProxyAndLeavesAnOldConnectionWithoutSendingTwice(Acknowledge acknowledge)
+            throws Exception {
+        TestClocks time = new TestClocks(CLOCKS.wallNanos());
+        clocks = time;
+        try (MockProxy proxy = new MockProxy(storage.port())) {
+            start(new HandoffConfig(
+                    FlightEndpoint.parse("grpc://store_1.invalid:9401"), Optional.empty(), acknowledge, 4, 1 << 20,
+                    Duration.ofHours(1), Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4, Optional.empty(),
+                    Optional.empty(), Optional.of(proxy.in("HTTPS_PROXY"))));
+
+            for (int i = 0; i < 6; i++) {
+                append(TestBatches.logs(ACME, "row " + i));
+                time.advanceMillis(30_000);
+                await().atMost(60, SECONDS).pollInterval(Duration.ofMillis(20)).until(() -> {
+                    time.advanceMillis(10);
+                    return handoff.storedBytes() >= wal.endBytes();
+                });
+            }
+
+            assertThat(proxy.lines()).hasSize(2).containsOnly("CONNECT store_1.invalid:9401");
+            assertThat(storage.received()).hasSize(6);
+            assertThat(telemetry.alarms().standing()).isEmpty();
         }
     }
 

@@ -56,6 +56,7 @@ import io.openwit.config.Overrides;
 import io.openwit.config.Role;
 import io.openwit.model.RoutingTable;
 import io.openwit.model.TenantId;
+import io.openwit.network.Hosts;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -202,6 +203,7 @@ public final class ConfigRules {
         warnings.addAll(GossipRules.warnings(config));
         warnings.addAll(PostgresRules.warnings(config));
         StandaloneRules.warning(config).ifPresent(warnings::add);
+        LakeRules.warning(config).ifPresent(warnings::add);
         warnings.addAll(RuleSections.warnings(config));
         warnings.addAll(RetentionRules.warnings(config));
         warnings.addAll(OutputWarnings.of(config, now));
@@ -343,7 +345,7 @@ public final class ConfigRules {
         config.get(TRACING_ENDPOINT).ifPresent(endpoint -> {
             try {
                 URI uri = new URI(endpoint);
-                if (uri.getHost() != null && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))) {
+                if (Hosts.of(uri) != null && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))) {
                     return;
                 }
             } catch (URISyntaxException e) {

@@ -98,6 +98,12 @@ public final class LakeRules {
         return mistakes;
     }
 
+    static Optional<String> warning(Config config) {
+        return config.get(ConfigKeys.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
+                .map(url -> config.where(ConfigKeys.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
+                        + url.getRawPath() + "; if that is the name of a bucket, remove it, or listings find nothing");
+    }
+
     /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
     private static List<String> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
         return config.get(ConfigKeys.WAL_COPY_URL).stream()

@@ -21,6 +21,8 @@ import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.Signal;
+import io.openwit.network.GrpcChannels;
+import io.openwit.network.Proxies.Via;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
 import java.io.IOException;
@@ -64,7 +66,7 @@ final class FlightConnection implements AutoCloseable {
                 config,
                 config.inside()
                         .map(storage -> storage.connect().get())
-                        .orElseGet(() -> channelTo(config.endpoint(), config.tls())));
+                        .orElseGet(() -> channelTo(config.endpoint(), config.tls(), proxyOf(config))));
     }
 
     /// @param newChannel to the endpoint; owned by this from now on
@@ -76,13 +78,19 @@ final class FlightConnection implements AutoCloseable {
         channel = newChannel;
     }
 
-    private static ManagedChannel channelTo(FlightEndpoint endpoint, Optional<ClientTls> tls) {
+    /// The proxy through which the endpoint is reached.
+    static Optional<Via> proxyOf(HandoffConfig config) {
+        FlightEndpoint to = config.endpoint();
+        return config.ofOutput().flatMap(proxies -> proxies.forGrpc(to.host(), to.port(), to.tls()));
+    }
+
+    private static ManagedChannel channelTo(FlightEndpoint endpoint, Optional<ClientTls> tls, Optional<Via> proxy) {
         ChannelCredentials credentials = endpoint.tls()
                 ? tls.map(its -> NettySslContextChannelCredentials.create(its.forGrpc()))
                         .orElseGet(TlsChannelCredentials::create)
                 : InsecureChannelCredentials.create();
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
-                endpoint.host(), endpoint.port(), JoinedMessages.unwrapping(credentials));
+        NettyChannelBuilder builder = GrpcChannels.to(
+                endpoint.host(), endpoint.port(), JoinedMessages.unwrapping(credentials), proxy);
         // gRPC's own threads only put events into a queue, so they need no executor.
         return builder.directExecutor()
                 .disableRetry()

@@ -44,6 +44,9 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     /// 4 minutes or more, often without telling the client, and the next batch would wait for its answer timeout.
     private static final long IDLE_NANOS = 60_000_000_000L;
 
+    /// An output leaves an older connection, so that it follows a name that has got another address.
+    private static final long MAX_AGE_NANOS = 120_000_000_000L;
+
     private final HandoffConfig config;
     private final String endpoint;
     private final String keys;
@@ -74,6 +77,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     /// When a batch was last sent, or the endpoint last said something.
     private long usedAtNanos;
 
+    private long renewedAtNanos;
     private boolean rested = true;
     private boolean slow;
 
@@ -102,6 +106,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         endpoint = config.endpoint().toString();
         connectingSinceNanos = nowNanos;
         usedAtNanos = nowNanos;
+        renewedAtNanos = nowNanos;
         for (Signal signal : Signal.values()) {
             usual.put(signal, new Lane(signal, false, random, nowNanos));
             alone.put(signal, new Lane(signal, true, random, nowNanos));
@@ -215,7 +220,8 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         if (unanswered.isEmpty() && stream.sent() > 0) {
             return; // the next batch opens another stream
         }
-        String why = status.isOk() ? "it ended the stream with batches unanswered" : FlightConnection.words(status);
+        String why = status.isOk() ? "it ended the stream with batches unanswered" : FlightConnection.words(status)
+                + FlightConnection.proxyOf(config).map(proxy -> "; sent through " + proxy).orElse("");
         unanswered.forEach(delivery -> endTransfer(delivery, why));
         failures.ended(lane, unanswered, status, why, now);
     }
@@ -234,6 +240,17 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         }
         slow = isSlow;
         rest(now);
+        renew(now);
+    }
+
+    /// The streams on the old connection get their answers, so no batch is sent twice.
+    private void renew(long now) {
+        if (config.ofOutput().isPresent() && now - renewedAtNanos > MAX_AGE_NANOS) {
+            renewedAtNanos = now;
+            lanes.stream().flatMap(lane -> lane.streams().stream()).filter(stream -> stream.sent() > 0)
+                    .forEach(stream -> stream.finish(now));
+            connection.connectAnew();
+        }
     }
 
     /// @return whether the endpoint takes very long to end the stream

@@ -1,5 +1,6 @@
 package io.openwit.handoff.otlp;
 
+import io.openwit.network.Hosts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +68,7 @@ public record OtlpEndpoint(
     /// The address without credentials and query, for logs and alarms.
     @Override
     public String toString() {
-        return url.getScheme() + "://" + url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort())
+        return url.getScheme() + "://" + Hosts.of(url) + (Hosts.portOf(url) < 0 ? "" : ":" + Hosts.portOf(url))
                 + url.getRawPath();
     }
 }

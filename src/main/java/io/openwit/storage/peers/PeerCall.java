@@ -7,11 +7,11 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettySslContextChannelCredentials;
 import io.openwit.flight.FlightGet;
 import io.openwit.flight.FlightGet.Piece;
 import io.openwit.lake.ledger.PeerTable.Peer;
+import io.openwit.network.GrpcChannels;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.sql.QueryFailedException;
@@ -57,7 +57,7 @@ final class PeerCall implements AutoCloseable {
         ChannelCredentials credentials = peer.tls()
                 ? NettySslContextChannelCredentials.create(config.tls().orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
-        channel = NettyChannelBuilder.forAddress(peer.host(), peer.port(), credentials)
+        channel = GrpcChannels.to(peer.host(), peer.port(), credentials, Optional.empty())
                 .directExecutor()
                 .disableRetry()
                 .flowControlWindow(PeerMessages.MAX_MESSAGE_BYTES)

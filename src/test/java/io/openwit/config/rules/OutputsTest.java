@@ -158,13 +158,21 @@ class OutputsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"http://otel_collector:4318", "https://otlp.1234-team:4318/otlp"})
+    void aHostThatCurlTakesIsTaken(String url) throws Exception {
+        assertThat(endpoint("endpoint: \"" + url + "\"")).hasToString(url);
+        assertThat(FlightEndpoint.parse("grpc://store_1:9402")).isEqualTo(new FlightEndpoint("store_1", 9402));
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            flight: {endpoint: "grpc+tls://store_1"}                       | has an underscore in its host
             otlp: {endpoint: http://b/v1/logs/}                            | ends in /v1/logs, which the output adds
             otlp: {endpoint: "ftp://u:s3cret@b"}                           | must begin with http://, https://, grpc://
             otlp: {endpoint: "http://u:s3cret x@b"}                        | must be a URL
             otlp: {endpoint: "http://u:1/s3cret@b"}                        | must be a URL
             otlp: {endpoint: "http://u:s3cret#x@b"}                        | must be a URL
-            otlp: {endpoint: "http://u:s3cret@otel_collector:4318"}        | has an underscore in its host
+            otlp: {endpoint: "https://u:s3cret@otel_collector:4318"}       | has an underscore in its host
             otlp: {endpoint: "http://b:70000"}                             | must have a port from 1 to 65535
             otlp: {endpoint: "b:4318"}                                     | must begin with http:// or https://, or for
             otlp: {endpoint: "grpc://b", protocol: http}                   | otlp.protocol is http, but

@@ -4,12 +4,15 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.proxy.HttpProxyHandler;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
@@ -17,7 +20,9 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import io.openwit.model.Clocks;
+import io.openwit.network.Proxies.Via;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +30,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +46,10 @@ final class BackendConnections implements AutoCloseable {
 
     private static final int MIN_CONNECT_MILLIS = 2_000;
 
+    private static final AttributeKey<Long> OPENED_NANOS = AttributeKey.valueOf("opened");
+
     private final BackendAddress address;
+    private final Optional<Via> proxy;
     private final Duration timeout;
     private final EventLoop loop;
     private final Clocks clocks;
@@ -62,8 +71,9 @@ final class BackendConnections implements AutoCloseable {
     private record Idle(Channel channel, long sinceNanos) {}
 
     /// @param timeout of a request; the addresses of the host share it
-    BackendConnections(BackendAddress address, Duration timeout, EventLoop loop, Clocks clocks) {
+    BackendConnections(BackendAddress address, Optional<Via> proxy, Duration timeout, EventLoop loop, Clocks clocks) {
         this.address = address;
+        this.proxy = proxy;
         this.timeout = timeout;
         this.loop = loop;
         this.clocks = clocks;
@@ -77,9 +87,10 @@ final class BackendConnections implements AutoCloseable {
         }
         while (!idle.isEmpty()) {
             Channel channel = idle.removeLast().channel;
-            if (channel.isActive()) {
+            if (channel.isActive() && now - channel.attr(OPENED_NANOS).get() <= BackendAddress.MAX_AGE_NANOS) {
                 return loop.newSucceededFuture(channel);
             }
+            channel.close();
         }
         Promise<Channel> connection = loop.newPromise();
         waiting.removeIf(Promise::isDone);
@@ -123,7 +134,8 @@ final class BackendConnections implements AutoCloseable {
                 }
             }
         });
-        PromiseNotifier.cascade(false, resolver.submit(() -> InetAddress.getAllByName(address.host())), found);
+        String host = proxy.map(Via::host).orElse(address.host());
+        PromiseNotifier.cascade(false, resolver.submit(() -> InetAddress.getAllByName(host)), found);
     }
 
     private List<InetAddress> inOrder(InetAddress[] addresses) {
@@ -137,19 +149,31 @@ final class BackendConnections implements AutoCloseable {
         }
         boolean isLast = index == addresses.size() - 1;
         int millis = Math.clamp(timeout.toMillis() / (addresses.size() + 1), MIN_CONNECT_MILLIS, Integer.MAX_VALUE);
+        InetSocketAddress next = new InetSocketAddress(addresses.get(index), proxy.map(Via::port).orElse(address.port()));
+        Optional<HttpProxyHandler> tunnel = proxy.filter(_ -> address.tls().isPresent()).map(via -> tunnel(via, next));
         ChannelFuture attempt = new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, isLast ? 0 : millis)
                 // A failed write must not close the socket, because the answer may be waiting in it.
                 .option(ChannelOption.AUTO_CLOSE, false)
-                .handler(new HttpClientCodec(MAX_HEAD_BYTES, MAX_HEAD_BYTES, MAX_HEAD_BYTES))
-                .connect(addresses.get(index), address.port());
+                .attr(OPENED_NANOS, clocks.monotonicNanos())
+                .disableResolver()
+                .handler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        tunnel.ifPresent(channel.pipeline()::addLast);
+                        channel.pipeline().addLast(
+                                new HttpClientCodec(MAX_HEAD_BYTES, MAX_HEAD_BYTES, MAX_HEAD_BYTES), new BetweenCalls());
+                    }
+                })
+                .connect(tunnel.isPresent() ? InetSocketAddress.createUnresolved(address.host(), address.port()) : next);
         Channel channel = attempt.channel();
         attempt.addListener(_ -> {
             if (attempt.isSuccess()) {
                 reached = addresses.get(index);
-                prepare(channel, connection);
+                Future<?> ready = tunnel.isPresent() ? tunnel.get().connectFuture() : attempt;
+                ready.addListener(_ -> prepare(channel, ready, connection));
             } else if (isLast) {
                 connection.tryFailure(attempt.cause());
             } else {
@@ -164,8 +188,19 @@ final class BackendConnections implements AutoCloseable {
         });
     }
 
-    private void prepare(Channel channel, Promise<Channel> connection) {
-        channel.pipeline().addLast(new BetweenCalls());
+    private static HttpProxyHandler tunnel(Via via, InetSocketAddress at) {
+        HttpProxyHandler tunnel = via.user().map(user -> new HttpProxyHandler(at, user, via.password()))
+                .orElseGet(() -> new HttpProxyHandler(at));
+        tunnel.setConnectTimeoutMillis(0); // the timeout of the request covers the tunnel
+        return tunnel;
+    }
+
+    /// @param ready has ended, and says whether the connection leads to the backend
+    private void prepare(Channel channel, Future<?> ready, Promise<Channel> connection) {
+        if (!ready.isSuccess()) {
+            connection.tryFailure(ready.cause());
+            return;
+        }
         if (address.tls().isEmpty()) {
             connection.trySuccess(channel);
             return;

@@ -5,7 +5,6 @@ import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettySslContextChannelCredentials;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
@@ -13,11 +12,14 @@ import io.openwit.handoff.otlp.OtlpEndpoint;
 import io.openwit.handoff.otlp.Reply;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
+import io.openwit.network.GrpcChannels;
+import io.openwit.network.Proxies.Via;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
@@ -45,6 +47,7 @@ final class GrpcTransport implements Transport {
 
     private final OtlpEndpoint endpoint;
     private final BackendAddress address;
+    private final Optional<Via> proxy;
     private final Clocks clocks;
     private final CallOptions options;
 
@@ -55,11 +58,13 @@ final class GrpcTransport implements Transport {
 
     private static final class Connection {
         final ManagedChannel channel;
+        final long openedNanos;
         volatile long usedNanos;
         volatile boolean hasFailed;
 
-        Connection(ManagedChannel channel) {
+        Connection(ManagedChannel channel, long openedNanos) {
             this.channel = channel;
+            this.openedNanos = openedNanos;
         }
     }
 
@@ -67,6 +72,7 @@ final class GrpcTransport implements Transport {
         this.endpoint = endpoint;
         this.address = address;
         this.clocks = clocks;
+        proxy = address.proxies().forGrpc(address.host(), address.port(), address.tls().isPresent());
         options = RequestCompressor.nameOf(endpoint.compression())
                 .map(CallOptions.DEFAULT::withCompression)
                 .orElse(CallOptions.DEFAULT);
@@ -83,7 +89,7 @@ final class GrpcTransport implements Transport {
             if (!isAnswered) {
                 connection.hasFailed = true;
             }
-            onReply.accept(reply);
+            onReply.accept(BackendAddress.naming(proxy, reply));
         });
         CallOptions limited = options.withDeadlineAfter(endpoint.timeout().toNanos(), TimeUnit.NANOSECONDS);
         call.start(connection.channel, signal, limited, metadata, body);
@@ -108,12 +114,13 @@ final class GrpcTransport implements Transport {
     private Connection connection(String userAgent) {
         long now = clocks.monotonicNanos();
         if (connections.isEmpty()) {
-            connections.add(new Connection(newChannel(userAgent)));
-        } else if (connections.getLast().hasFailed || now - connections.getLast().usedNanos > MAX_IDLE_NANOS) {
+            connections.add(new Connection(newChannel(userAgent), now));
+        } else if (connections.getLast().hasFailed || now - connections.getLast().usedNanos > MAX_IDLE_NANOS
+                || now - connections.getLast().openedNanos > BackendAddress.MAX_AGE_NANOS) {
             // The calls in flight go on until their answer or their deadline.
             connections.getLast().channel.shutdown();
             connections.removeIf(connection -> connection.channel.isTerminated());
-            connections.add(new Connection(newChannel(userAgent)));
+            connections.add(new Connection(newChannel(userAgent), now));
         }
         connections.getLast().usedNanos = now;
         return connections.getLast();
@@ -123,7 +130,7 @@ final class GrpcTransport implements Transport {
         ChannelCredentials credentials = address.tls()
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
                 .orElseGet(InsecureChannelCredentials::create);
-        return NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
+        return GrpcChannels.to(address.host(), address.port(), credentials, proxy)
                 .directExecutor() // a reply does not block
                 .disableRetry()
                 .disableServiceConfigLookUp()

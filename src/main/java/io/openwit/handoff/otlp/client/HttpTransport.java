@@ -20,11 +20,14 @@ import io.openwit.handoff.otlp.OtlpEndpoint;
 import io.openwit.handoff.otlp.Reply;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
+import io.openwit.network.Hosts;
+import io.openwit.network.Proxies.Via;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -46,6 +49,11 @@ final class HttpTransport implements Transport {
 
     private final OtlpEndpoint endpoint;
     private final Clocks clocks;
+    private final Optional<Via> proxy;
+
+    /// Without TLS the proxy gets the request itself, because many proxies open tunnels only to port 443.
+    private final Optional<Via> forwarder;
+
     private final EventLoopGroup thread =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("output", true), NioIoHandler.newFactory());
     private final EventLoop loop = thread.next();
@@ -59,7 +67,9 @@ final class HttpTransport implements Transport {
     HttpTransport(OtlpEndpoint endpoint, BackendAddress address, Clocks clocks) {
         this.endpoint = endpoint;
         this.clocks = clocks;
-        connections = new BackendConnections(address, endpoint.timeout(), loop, clocks);
+        proxy = address.proxies().forHttp(address.host(), address.port(), address.tls().isPresent());
+        forwarder = proxy.filter(_ -> address.tls().isEmpty());
+        connections = new BackendConnections(address, proxy, endpoint.timeout(), loop, clocks);
     }
 
     @Override
@@ -68,7 +78,7 @@ final class HttpTransport implements Transport {
         HttpRequest head = head(signal, headers, body.remaining());
         HttpCall call = new HttpCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
             calls.remove(ended);
-            onReply.accept(reply);
+            onReply.accept(BackendAddress.naming(proxy, reply));
         });
         loop.execute(() -> {
             calls.add(call);
@@ -100,15 +110,18 @@ final class HttpTransport implements Transport {
     private HttpRequest head(Signal signal, Map<String, String> configured, int bodyBytes) {
         URI url = URI.create(endpoint.url().toASCIIString());
         String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
-        String target = url.getRawPath().replaceFirst("/+$", "") + "/v1/" + signal.label() + query;
+        String host = Hosts.of(url) + (Hosts.portOf(url) < 0 ? "" : ":" + Hosts.portOf(url));
+        String target = (forwarder.isPresent() ? "http://" + host : "")
+                + url.getRawPath().replaceFirst("/+$", "") + "/v1/" + signal.label() + query;
         HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, target);
         HttpHeaders headers = head.headers()
-                .set(HttpHeaderNames.HOST, url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort()))
+                .set(HttpHeaderNames.HOST, host)
                 .set(HttpHeaderNames.CONTENT_TYPE, AnswerBody.PROTOBUF)
                 .set(HttpHeaderNames.ACCEPT_ENCODING, HttpHeaderValues.IDENTITY)
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, bodyBytes);
         RequestCompressor.nameOf(endpoint.compression())
                 .ifPresent(name -> headers.set(HttpHeaderNames.CONTENT_ENCODING, name));
+        forwarder.flatMap(Via::authorization).ifPresent(value -> headers.set(HttpHeaderNames.PROXY_AUTHORIZATION, value));
         configured.forEach(headers::set);
         return head;
     }
