@@ -152,6 +152,9 @@ public final class Archive implements Stepper, AutoCloseable {
         gaps = new ArchiveGaps(config.dir(), disk, clocks, telemetry.alarms());
         stall = new ArchiveStall(config, clocks, random, telemetry.alarms());
         gapPolicy = new GapPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
+        if (config.onLag() == ArchiveConfig.OnLag.GAP) {
+            follower.givesWay();
+        }
         readTo = follower.durable();
         advanced = readTo;
         archivedBytes = readTo.bytes();

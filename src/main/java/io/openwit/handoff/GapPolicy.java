@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 
 /// Decides when the archive or an output with `on_lag: gap` skips a part of the WAL, and how much. It writes nothing.
 ///
-/// If such a follower is more than `max_lag_bytes` behind, it skips all but the last half of that. If it is stalled and
-/// the WAL needs the room of its oldest segment, it skips that segment.
+/// If such a follower is more than `max_lag_bytes` behind, it skips all but the last half of that. If it is stalled or
+/// far behind, and the WAL needs the room of its oldest segment, it skips that segment.
 ///
 /// Owned by the follower's thread.
 public final class GapPolicy {
@@ -38,7 +38,7 @@ public final class GapPolicy {
         long lag = follower.lagBytes();
         leastLag = Math.min(leastLag, lag);
         return isTooMuch(lag)
-                || isStalled.getAsBoolean()
+                || (isStalled.getAsBoolean() || follower.isFarBehind())
                         && clocks.monotonicNanos() - gapNanos >= GAP_PAUSE_NANOS
                         && follower.heldUpTo() > 0;
     }

@@ -45,6 +45,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     private final Judge judge;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
+    private final ThrottleWatch throttles;
     private final WriteLoop writeLoop;
     private final QueueWatch queueWatch;
     private final FingerprintKey fingerprintKey;
@@ -149,8 +150,9 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         copy = new CopyWait(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantBacklog(wal, config.maxBytes(), clocks);
-        writeLoop = new WriteLoop(wal, judge, queue, backlog, fencing, clocks, telemetry, onPoison);
-        queueWatch = new QueueWatch(queue, copy);
+        throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
+        writeLoop = new WriteLoop(wal, judge, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
+        queueWatch = new QueueWatch(queue, copy, throttles);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
@@ -269,13 +271,15 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         String whyNoRoom = wal.whyNoRoom(frameBytes);
         if (whyNoRoom != null) {
             writeLoop.lacksRoom(frameBytes);
+            throttles.noRoom(whyNoRoom, frameBytes);
             return new Outcome.Throttled(false, wal.retryAfterNoRoom(), whyNoRoom);
         }
         if (!backlog.admits(tenant)) {
+            throttles.noShare(tenant);
             return new Outcome.Throttled(
                     false,
                     wal.retryAfterNoRoom(),
-                    "storage is behind, and the rest of the WAL is kept for other tenants than " + tenant);
+                    "the WAL has a large backlog, and the rest of it is kept for other tenants than " + tenant);
         }
         if (!queue.offer(pending)) {
             return busy(queued);
@@ -285,6 +289,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     }
 
     private Outcome busy(long queued) {
+        throttles.writerIsSlow();
         return new Outcome.Throttled(
                 false, queue.timeFor(queued), "the WAL writer still has " + queued + " bytes to write");
     }

@@ -13,8 +13,8 @@ import java.util.Map;
 /// Shares the WAL's room among tenants. If storage is slow, the WAL fills, and the tenant that fills it is refused
 /// first.
 ///
-/// The backlog is counted in pieces of the WAL. A backlog from before the start of the node counts for no tenant.
-/// Thread-safe.
+/// The backlog is counted in pieces of the WAL. A backlog from before the start of the node counts for no tenant,
+/// and neither does that of a follower with `on_lag: gap`. Thread-safe.
 final class TenantBacklog {
     /// The WAL is counted in about this many pieces.
     private static final int PIECES = 64;
@@ -44,13 +44,23 @@ final class TenantBacklog {
 
     /// Whether the WAL has room for more of this tenant, while there is room at all.
     boolean admits(TenantId tenant) {
-        long free = wal.freeBytes();
+        long free = freeBytes();
         if (shares.admits(tenant, 0, free)) {
             return true;
         }
         forgetPassed();
         // The last piece also counts what storage has already. No tenant holds more than the whole backlog.
-        return wal.durable().bytes() - wal.passed().bytes() < free || shares.admits(tenant, 0, free);
+        return wal.durable().bytes() - wal.heldFrom().bytes() < free || shares.admits(tenant, 0, free);
+    }
+
+    /// Whether [#admits] would refuse the tenant while it has company.
+    boolean isOverShare(TenantId tenant) {
+        forgetPassed();
+        return shares.held(tenant) >= freeBytes();
+    }
+
+    private long freeBytes() {
+        return wal.freeBytes() + wal.yieldedBytes();
     }
 
     /// Counts a group that was written.
@@ -74,7 +84,7 @@ final class TenantBacklog {
     }
 
     private synchronized void forgetPassed() {
-        long passed = wal.passed().bytes();
+        long passed = wal.heldFrom().bytes();
         for (Piece first = pieces.peek(); first != null && first.end <= passed; first = pieces.peek()) {
             first.bytesOfTenant.forEach(shares::give);
             pieces.remove();

@@ -40,6 +40,7 @@ final class WriteLoop implements Stepper {
     private final Judge judge;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
+    private final ThrottleWatch throttles;
     private final Fencing fencing;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -64,6 +65,7 @@ final class WriteLoop implements Stepper {
             Judge judge,
             WriteQueue queue,
             TenantBacklog backlog,
+            ThrottleWatch throttles,
             Fencing fencing,
             Clocks clocks,
             Telemetry telemetry,
@@ -72,6 +74,7 @@ final class WriteLoop implements Stepper {
         this.judge = judge;
         this.queue = queue;
         this.backlog = backlog;
+        this.throttles = throttles;
         this.fencing = fencing;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -222,6 +225,7 @@ final class WriteLoop implements Stepper {
         LOG.log(Level.FINE, "group refused: batches={0} {1}", new Object[] {
             group.batches().size(), cause.getMessage()
         });
+        throttles.noRoom("the WAL is full: " + cause.getMessage(), group.bytes());
         answerAll(new Outcome.Throttled(false, wal.retryAfterNoRoom(), "the WAL is full"));
         finish(0);
     }
@@ -267,9 +271,9 @@ final class WriteLoop implements Stepper {
     }
 
     private boolean markEndIfIdle() throws IOException {
-        if (wal.clock().awaitsGroup()) {
-            // The operator's confirmation of the clock takes effect with the next stamp. While the WAL is full, no
-            // group brings one.
+        if (wal.clock().needsStamp()) {
+            // A jump of the clock and the operator's confirmation take effect with the next stamp. While the WAL is
+            // idle or full, no group brings one.
             wal.stamp();
         }
         if (wal.hasEndMark() || clocks.monotonicNanos() - lastWriteNanos < IDLE_NANOS) {

@@ -132,11 +132,14 @@ final class WriteQueue {
     }
 
     /// Throttles batches that have waited for [#MAX_WAIT_NANOS], which happens when a slow disk holds up the writer.
-    void expire() {
+    ///
+    /// @return whether there were any
+    boolean expire() {
         taking.lock();
         try {
             sortArrived();
             long now = clocks.monotonicNanos();
+            int before = waiting.size();
             waiting.removeIf(batch -> {
                 if (!isExpired(batch, now)) {
                     return false;
@@ -146,6 +149,7 @@ final class WriteQueue {
                 batch.answer(new Outcome.Throttled(false, delay, "the WAL writer is far behind"));
                 return true;
             });
+            return waiting.size() < before;
         } finally {
             taking.unlock();
         }

@@ -84,12 +84,19 @@ public enum Alarm {
             "This node shows a certificate as a client, but the certificate is not meant for clients. Nodes that ask"
                     + " for a certificate refuse it.",
             "Put a certificate with the usage `clientAuth` into the file that the alarm names."),
+    CLIENTS_THROTTLED(
+            "clients-throttled", WARNING,
+            "For 10 seconds or more, clients have been told to retry because the gateway's buffer is full or the disk"
+                    + " of the WAL is too slow. Nothing is lost while they retry.",
+            "`./openwit top` names the stage and the tenant that floods it. Give that tenant a quota, check the disk,"
+                    + " or add a node."),
     CLOCK_JUMPED(
             "clock-jumped", WARNING,
-            "The system clock has jumped by more than 5 minutes. Arrival times follow the monotonic clock instead.",
+            "The system clock has jumped by more than 5 minutes. Arrival times follow the monotonic clock instead,"
+                    + " and a row's time is accepted if it fits either clock.",
             "Correct the clock. If it was wrong earlier and is right at present, run `touch"
                     + " DATA_DIR/wal/clock-is-right`. Then move directories of future days out of `DATA_DIR/archive`,"
-                    + " because programs take the last day for the current one."),
+                    + " because programs take the last day for the current one. Restart a node that has no WAL."),
     CLOCK_SUSPECT(
             "clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
@@ -507,11 +514,10 @@ public enum Alarm {
                     + " archive has."),
     WAL_FULL(
             "wal-full", CRITICAL,
-            "The WAL has reached `processing.wal.max_bytes`, or its volume is full. Clients are told to retry;"
-                    + " nothing is lost.",
-            "Free room on the volume. If the WAL has reached its limit, find the `openwit_follower_lag_bytes` that"
-                    + " grows: usually storage is unreachable or slow. Tenants with the largest backlog are refused"
-                    + " earlier, and `openwit_rows_refused_total` names them."),
+            "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
+                    + " of several tenants. Clients are told to retry; nothing is lost.",
+            "Free room on the volume, or repair the follower that the alarm names: usually storage or an output is"
+                    + " unreachable or slow. `openwit_rows_refused_total` names the tenants."),
     WAL_KEEPER_FAILING(
             "wal-keeper-failing", CRITICAL,
             "Segments of the WAL cannot be prepared or recycled.",

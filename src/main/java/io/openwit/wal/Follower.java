@@ -209,6 +209,11 @@ public final class Follower {
         return followers.heldUpTo(this);
     }
 
+    /// Whether the backlog is more than a segment, which no follower that keeps up has. Thread-safe.
+    public boolean isFarBehind() {
+        return lagBytes() > segments.config().segmentBytes();
+    }
+
     void close() throws IOException {
         cursor.close();
         file.close();

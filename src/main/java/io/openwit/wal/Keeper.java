@@ -70,7 +70,6 @@ final class Keeper implements Stepper {
         if (now - nextCheckNanos >= 0) {
             nextCheckNanos = now + SECOND_NANOS;
             updateGauges();
-            checkRoom();
             checkFiles();
             confirmClock();
         }
@@ -112,15 +111,6 @@ final class Keeper implements Stepper {
         telemetry.metrics().diskReserveBytes.labelValues("usable").set(usable);
         telemetry.metrics().diskReserveBytes.labelValues("reserved").set(config.reserveBytes());
         telemetry.metrics().diskReserveBytes.labelValues("wal").set(spares.usedBytes());
-    }
-
-    private void checkRoom() {
-        String whyNone = room.whyNone(0);
-        if (whyNone == null) {
-            telemetry.alarms().clear(Alarm.WAL_FULL);
-        } else {
-            telemetry.alarms().raise(Alarm.WAL_FULL, whyNone + "; clients are asked to retry later");
-        }
     }
 
     private void checkFiles() {
@@ -270,6 +260,17 @@ final class Keeper implements Stepper {
             }
         }
         return any ? passed : 0;
+    }
+
+    /// As [#rowsPassed], but a follower that gives way counts as having passed everything. Thread-safe.
+    long rowsHeldFrom() {
+        long passed = Long.MAX_VALUE;
+        for (Follower follower : followers) {
+            if (follower.needsRows()) {
+                passed = Math.min(passed, follower.holdsRows() ? follower.passed() : segments.durable());
+            }
+        }
+        return passed == Long.MAX_VALUE ? 0 : passed;
     }
 
     /// Estimates when the next segment will be recycled, from the pace of the last seconds: 1 to 30 seconds.

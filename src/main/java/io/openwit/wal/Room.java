@@ -63,11 +63,13 @@ final class Room {
     /// How near the WAL is to refusing all batches, 0 to 1: by its backlog, or by other files that fill its volume.
     ///
     /// @param backlogBytes bytes whose rows a follower still needs
-    double usedShare(long backlogBytes) {
+    /// @param yieldedBytes bytes that followers give up when the room is needed
+    double usedShare(long backlogBytes, long yieldedBytes) {
         WalConfig config = segments.config();
         long segment = config.segmentBytes();
         // Room for less than a whole segment is of no use.
         long free = openBytes + (spares.count() + bytesForNewFiles() / segment) * segment;
+        free += whyNone(0) == null ? yieldedBytes : 0;
         // Without a backlog the WAL can still be full, if its segments cannot be recycled.
         double ofWal = 1 - (double) free / Math.max(backlogBytes + free, segment);
         double ofVolume = 1 - (double) (freeSpace.bytes() - config.reserveBytes()) / (AMPLE_SEGMENTS * segment);

@@ -267,7 +267,20 @@ public final class Wal implements AutoCloseable {
 
     /// How near the WAL is to refusing all batches: 0 without a backlog on a roomy volume, 1 without any room.
     public double usedShare() {
-        return room.usedShare(Math.max(0, durable().bytes() - keeper.rowsPassed()));
+        return room.usedShare(Math.max(0, durable().bytes() - keeper.rowsHeldFrom()), yieldedBytes());
+    }
+
+    /// Bytes that only followers with `on_lag: gap` still need. They give these up when the WAL needs the room.
+    public long yieldedBytes() {
+        return Math.max(0, neededBytes() - (segments.durable() - keeper.rowsHeldFrom()));
+    }
+
+    /// The followers whose backlog takes at least half of all that is needed, in words; empty without such a backlog.
+    public Optional<String> holders() {
+        long needed = neededBytes();
+        List<String> names = followers.needingRowsBefore(segments.durable() - needed / 2);
+        return Optional.of(String.join(" and ", names))
+                .filter(all -> !all.isEmpty() && needed >= segments.config().segmentBytes() / 2);
     }
 
     /// Bytes whose rows a follower still needs, and that therefore cannot be recycled.
@@ -283,6 +296,11 @@ public final class Wal implements AutoCloseable {
     /// Position before which no follower needs rows.
     public WalPosition passed() {
         return new WalPosition(keeper.rowsPassed());
+    }
+
+    /// Position before which no follower needs rows, except those that give way.
+    public WalPosition heldFrom() {
+        return new WalPosition(keeper.rowsHeldFrom());
     }
 
     /// How long a client should wait after [#whyNoRoom], estimated from the pace of the slowest follower.

@@ -138,9 +138,9 @@ public final class WalClock {
         confirmed = true;
     }
 
-    /// Whether a confirmation waits for the next group. Thread-safe.
-    public boolean awaitsGroup() {
-        return confirmed;
+    /// Whether the next stamp would take a confirmation, or would raise or clear `clock-jumped`.
+    public boolean needsStamp() {
+        return confirmed || jumped != (Math.abs(clocks.wallNanos() - nowNanos()) > MAX_JUMP_NANOS);
     }
 
     /// Whether the wall clock is not trusted yet. Nothing may then be deleted or refused because of its age.

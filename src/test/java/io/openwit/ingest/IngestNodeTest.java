@@ -156,6 +156,19 @@ class IngestNodeTest {
         assertThat(poisonings).hasValue(0);
     }
 
+    @Test
+    void anIdleNodeNoticesAJumpOfTheClockAndItsCorrection() throws IOException {
+        open();
+        clocks.jump(40 * 86_400_000_000_000L);
+        node.writeLoop().step();
+        assertThat(telemetry.alarms().standing()).containsOnlyKeys("clock-jumped");
+
+        clocks.jump(-40 * 86_400_000_000_000L);
+        node.writeLoop().step();
+
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
     // --- answers
 
     @Test
@@ -594,11 +607,96 @@ class IngestNodeTest {
             assertThat(consume(TestBatches.ofBytes(flood, "more " + i, 60_000))).isInstanceOf(Outcome.Throttled.class);
         }
 
-        for (Frame frame = storage.next(); frame != null; frame = storage.next()) {
-            storage.advance(frame.end());
-        }
-        storage.commit();
+        catchUp(storage);
         assertThat(consume(TestBatches.ofBytes(flood, "at last", 60_000))).isEqualTo(accepted(1, 0));
+    }
+
+    @Test
+    void aFollowerThatGivesWayCostsNoTenantItsShare() throws IOException {
+        maxBytes = 16 * SEGMENT_BYTES;
+        open();
+        Follower storage = node.wal().follower("storage", true);
+        Follower stalled = node.wal().follower("archive", true);
+        stalled.givesWay();
+
+        for (int i = 0; stalled.lagBytes() < maxBytes * 3 / 4; i++) {
+            assertThat(consume(TestBatches.ofBytes(new TenantId("big"), "big " + i, 60_000))).isEqualTo(accepted(1, 0));
+            assertThat(consume(TestBatches.ofBytes(new TenantId("small"), "s" + i, 100))).isEqualTo(accepted(1, 0));
+            catchUp(storage);
+            node.keeper().step();
+        }
+
+        assertThat(node.usedShare()).as("the load that the cluster sees").isLessThan(0.1);
+    }
+
+    @Test
+    void aRefusalForRoomRaisesAnAlarmThatNamesTheFollowerAlthoughSmallBatchesFit() throws IOException {
+        maxBytes = 4 * SEGMENT_BYTES;
+        open();
+        Follower vendor = node.wal().follower("output:vendor", true);
+        Follower storage = node.wal().follower("storage", true);
+        int bytes = (int) (SEGMENT_BYTES * 0.6);
+        for (int i = 0; consume(TestBatches.ofBytes("large " + i, bytes)) instanceof Outcome.Accepted; i++) {
+            catchUp(storage);
+            node.keeper().step();
+        }
+        assertThat(consume(TestBatches.ofBytes("tiny", 100))).isEqualTo(accepted(1, 0));
+
+        assertThat(alarmsAfter(1).get("wal-full")).contains("processing.wal.max_bytes", "waits for output:vendor;");
+        assertThat(alarmsAfter(30)).as("while the client waits to retry").containsKey("wal-full");
+        catchUp(vendor);
+        while (node.keeper().step()) {
+            assertThat(poisonings).hasValue(0);
+        }
+        assertThat(alarmsAfter(11)).isEmpty();
+    }
+
+    @Test
+    void aTenantThatHasUsedItsShareRaisesAnAlarmWithoutItsName() throws IOException {
+        maxBytes = 16 * SEGMENT_BYTES;
+        open().wal().follower("handoff", true);
+        consume(TestBatches.ofBytes(new TenantId("other"), "first", 1_000));
+        int taken = 0;
+        while (consume(TestBatches.ofBytes(new TenantId("flood"), "row " + taken, 60_000)) instanceof Outcome.Accepted) {
+            taken++;
+            node.keeper().step();
+        }
+
+        assertThat(alarmsAfter(30).get("wal-full")).contains("its share", "waits for handoff").doesNotContain("flood");
+    }
+
+    @Test
+    void aWriterThatStaysBehindRaisesAnAlarm() throws IOException {
+        maxQueueBytes = 100_000;
+        open();
+        assertThat(new Call(TestBatches.ofBytes("waits", 60_000)).outcome()).isNull();
+        assertThat(new Call(TestBatches.ofBytes("burst", 60_000)).outcome()).isInstanceOf(Outcome.Throttled.class);
+        assertThat(alarmsAfter(1)).as("after a short burst").isEmpty();
+
+        for (int second = 0; second < 11; second++) {
+            new Call(TestBatches.ofBytes("one " + second, 60_000));
+            new Call(TestBatches.ofBytes("two " + second, 60_000));
+            alarmsAfter(1);
+        }
+
+        assertThat(alarmsAfter(1).get("clients-throttled")).contains("the disk of the WAL");
+        node.writeLoop().step();
+        assertThat(alarmsAfter(11)).isEmpty();
+    }
+
+    private Map<String, String> alarmsAfter(int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            clocks.passSeconds(1);
+            node.queueWatch().step();
+        }
+        return telemetry.alarms().standing();
+    }
+
+    private static void catchUp(Follower follower) throws IOException {
+        for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
+            follower.advance(frame.end());
+        }
+        follower.commit();
     }
 
     @Test

@@ -136,7 +136,7 @@ final class Bottleneck {
     private String outlook(FollowerFlow follower) {
         boolean holdsWal = follower.part().holdsWal();
         if (holdsWal && stands(Alarm.WAL_FULL)) {
-            return "; the WAL is full, and " + RETRY;
+            return "; the WAL is short of room, and " + RETRY;
         }
         if (holdsWal && isRefusing()) {
             return ", and " + RETRY;

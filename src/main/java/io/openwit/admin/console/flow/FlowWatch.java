@@ -47,6 +47,7 @@ public final class FlowWatch implements Stepper {
     private final Supplier<MemberState> state;
     private final Clocks clocks;
     private final FlowMeter meter;
+    private final SampledAlarms alarms;
     private final SteadyVerdict ofNode = new SteadyVerdict();
     private final SteadyVerdict ofUnknownTenant = new SteadyVerdict();
     private final Map<String, SteadyVerdict> ofTenants = new HashMap<>();
@@ -69,6 +70,7 @@ public final class FlowWatch implements Stepper {
         this.state = state;
         this.clocks = clocks;
         meter = new FlowMeter(parts, telemetry);
+        alarms = new SampledAlarms(clocks, telemetry.alarms());
         dueNanos = clocks.monotonicNanos();
     }
 
@@ -80,6 +82,7 @@ public final class FlowWatch implements Stepper {
         }
         dueNanos = now + SAMPLE_NANOS;
         FlowFigures figures = meter.read(now, state.get());
+        alarms.look(figures);
         remember(now, figures);
         Map<String, FlowVerdict> verdicts = new HashMap<>();
         figures.tenants().forEach((name, tenant) -> verdicts.put(

@@ -164,7 +164,7 @@ class BottleneckTest {
                         "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL, which will be full in"
                                 + " 12 min."),
                 is(node().fails(HANDOFF, Alarm.STORAGE_UNREACHABLE).alarm(Alarm.WAL_FULL).refused("acme", 9, 9),
-                        "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL; the WAL is full, and"
+                        "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL; the WAL is short of room, and"
                                 + " clients are told to retry."),
                 is(node().fails(HANDOFF, Alarm.STORAGE_UNREACHABLE).alarm(Alarm.STORAGE_WRITE_FAILED),
                         "BAD storage: Storage cannot write, so 250,000 rows wait in the WAL."),

@@ -66,6 +66,19 @@ class FlowWatchTest {
     }
 
     @Test
+    void aGatewayThatKeepsRefusingRequestsRaisesAnAlarm() {
+        seconds(2, () -> accept(ACME, 1));
+        seconds(1, () -> metrics.requestRefused("http", OTHER, "overload"));
+        seconds(20, () -> assertThat(telemetry.alarms().standing()).as("after a short burst").isEmpty());
+
+        seconds(12, () -> metrics.requestRefused("http", OTHER, "overload"));
+        assertThat(telemetry.alarms().standing().get("clients-throttled")).contains("the gateway's buffer");
+
+        seconds(20, () -> accept(ACME, 1));
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
     void aTenantSeesItsOwnFiguresAndNothingOfOthers() throws Exception {
         telemetry.alarms().raise(Alarm.STORAGE_UNREACHABLE, "grpc://s1:9401", "rows of globex wait");
         seconds(7, () -> {
