@@ -117,13 +117,15 @@ public record AdminApi(
         /// Begins an erasure, and returns its [#state]. Does not wait for its end.
         ///
         /// @param id the same for all nodes that get the order; may be empty
+        /// @param watch as the [#plan] gave it before the first cut; empty if the order is not to be checked against it
         /// @param ingestNodes a line for each one that gets the order: its name, and its cut if it has made one
         /// @param isHeld as for [#hold]
         /// @param client the operator's address
         /// @throws IllegalArgumentException the id or a line is malformed
-        /// @throws IOException the order cannot be recorded; nothing has changed
+        /// @throws IOException the order cannot be recorded, or would take later rows; nothing has changed
         Map<String, @Nullable Object> order(
-                TenantId tenant, String id, String ingestNodes, boolean isHeld, String client) throws IOException;
+                TenantId tenant, String id, String watch, String ingestNodes, boolean isHeld, String client)
+                throws IOException;
 
         /// Keeps refusing the new rows of an erased tenant for a while, or ends that.
         void hold(TenantId tenant, boolean isHeld);

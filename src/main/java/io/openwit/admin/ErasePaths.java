@@ -62,7 +62,8 @@ final class ErasePaths {
         if (path == AdminPath.ERASE) {
             String client = String.valueOf(request.getConnectionMetaData().getRemoteSocketAddress());
             String id = Objects.requireNonNullElse(parameters.getValue("order"), "");
-            return erasing.order(tenant, id, body, isHeld, client.startsWith("/") ? client.substring(1) : client);
+            String watch = Objects.requireNonNullElse(parameters.getValue("watch"), "");
+            return erasing.order(tenant, id, watch, body, isHeld, client.replaceFirst("^/", ""));
         }
         if (path == AdminPath.ERASE_HOLD) {
             erasing.hold(tenant, isHeld);

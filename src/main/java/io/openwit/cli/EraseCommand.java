@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,6 +32,7 @@ import picocli.CommandLine.Option;
         })
 final class EraseCommand extends AdminCommand {
     private static final long LOOK_MILLIS = 100;
+    private static final long RENEW_MILLIS = 1_000;
 
     /// The longest time for which the command keeps a tenant paused while another node's storage erases it.
     private static final Duration MAX_HOLD = Duration.ofMinutes(15);
@@ -116,39 +120,68 @@ final class EraseCommand extends AdminCommand {
     }
 
     /// With several nodes, all ingest nodes pause the tenant until each storage has deleted its files. Otherwise a
-    /// storage would delete later rows too, or a former owner would take them for duplicates of erased ones.
+    /// storage would get later rows first and refuse the order, or a former owner would take later rows for duplicates
+    /// of erased ones.
     private void erase(ErasureScope scope) throws InterruptedException {
-        List<ErasingNode> ingestNodes = scope.nodes().stream().filter(node -> node.has(Place.WAL)).toList();
-        List<ErasingNode> held = scope.nodes().size() > 1 ? ingestNodes : List.of();
-        String id = UUID.randomUUID().toString();
-        for (ErasingNode node : scope.nodes()) {
-            String cuts = ingestNodes.stream()
-                    .map(each -> each.name() + each.cut().map(cut -> " " + cut).orElse(""))
-                    .collect(Collectors.joining("\n"));
+        List<ErasingNode> held = new ArrayList<>();
+        long began;
+        try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
-                node.order(id, cuts, held.contains(node));
-            } catch (CommandException e) {
-                scope.lose(node, "it has not confirmed the order: " + e.getMessage());
+                order(scope, node -> {
+                    held.add(node);
+                    holders.execute(() -> keepPaused(node));
+                });
+                began = System.nanoTime();
+                while (!held.isEmpty()
+                        && scope.nodes().stream().anyMatch(node -> node.answers() && node.isErasing(Place.STORAGE))
+                        && System.nanoTime() - began < MAX_HOLD.toNanos()) {
+                    look(scope.nodes());
+                }
+            } finally {
+                holders.shutdownNow();
             }
         }
-        long began = System.nanoTime();
-        List<ErasingNode> nodes = scope.nodes();
-        while (!held.isEmpty()
-                && nodes.stream().anyMatch(node -> node.answers() && node.isErasing(Place.STORAGE))
-                && System.nanoTime() - began < MAX_HOLD.toNanos()) {
-            hold(held, true);
-            look(nodes);
+        for (ErasingNode node : held) {
+            node.hold(false);
         }
-        hold(held, false);
-        while (!nodes.stream().allMatch(ErasingNode::isFinished)
+        while (!scope.nodes().stream().allMatch(ErasingNode::isFinished)
                 && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(waitSeconds)) {
-            look(nodes);
+            look(scope.nodes());
         }
     }
 
-    private static void hold(List<ErasingNode> nodes, boolean isHeld) throws InterruptedException {
+    /// @param onHeld takes each node that has begun a pause for the other nodes
+    private static void order(ErasureScope scope, Consumer<ErasingNode> onHeld) throws InterruptedException {
+        List<ErasingNode> nodes = scope.nodes();
+        List<ErasingNode> ingestNodes = nodes.stream().filter(node -> node.has(Place.WAL)).toList();
+        String id = UUID.randomUUID().toString();
         for (ErasingNode node : nodes) {
-            node.hold(isHeld);
+            String cuts = ingestNodes.stream()
+                    .map(each -> each.name() + each.cut().map(cut -> " " + cut).orElse(""))
+                    .collect(Collectors.joining("\n"));
+            boolean isHeld = nodes.size() > 1 && node.has(Place.WAL);
+            try {
+                node.order(id, cuts, isHeld);
+                if (isHeld) {
+                    onHeld.accept(node);
+                }
+            } catch (CommandException e) {
+                scope.lose(node, "it has not confirmed the order: " + e.getMessage());
+                // The node may still make a cut, which no storage knows. `--status` must not take that for this order.
+                id = node.has(Place.WAL) ? UUID.randomUUID().toString() : id;
+            }
+        }
+    }
+
+    /// Runs on a thread for each node, so that no other node's delay ends the pause.
+    private static void keepPaused(ErasingNode node) {
+        try {
+            for (long began = System.nanoTime(); System.nanoTime() - began < MAX_HOLD.toNanos();) {
+                TimeUnit.MILLISECONDS.sleep(RENEW_MILLIS);
+                node.hold(true);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt(); // the command ends the pause
         }
     }
 

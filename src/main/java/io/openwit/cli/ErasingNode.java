@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A node that `erase` has reached, with its last answers.
 final class ErasingNode {
+    private static final Logger LOG = Logger.getLogger(ErasingNode.class.getName());
     private static final String PATH = "/api/erase";
 
     private final AdminClient admin;
@@ -58,7 +60,8 @@ final class ErasingNode {
     /// @param id the same for all nodes
     /// @param ingestNodes as the admin port takes them
     void order(String id, String ingestNodes, boolean isHeld) throws CommandException, InterruptedException {
-        state = admin.post(PATH + query + "&order=" + id + "&hold=" + isHeld, ingestNodes);
+        String watch = "&watch=" + Objects.requireNonNullElse(plan.get("watch"), "");
+        state = admin.postBriefly(PATH + query + "&order=" + id + watch + "&hold=" + isHeld, ingestNodes);
     }
 
     /// When the node got its last order for the tenant; empty if it has had none.
@@ -85,12 +88,12 @@ final class ErasingNode {
         }
     }
 
-    /// Renews or ends the tenant's pause. If the call fails, the pause ends by itself.
+    /// Renews or ends the tenant's pause. If the call fails, the pause ends by itself. Thread-safe.
     void hold(boolean isHeld) throws InterruptedException {
         try {
-            admin.post(PATH + "/hold" + query + "&hold=" + isHeld, "");
+            admin.postBriefly(PATH + "/hold" + query + "&hold=" + isHeld, "");
         } catch (CommandException e) {
-            failure = e.getMessage();
+            LOG.fine(() -> "the pause on " + name() + " has not changed: " + e.getMessage());
         }
     }
 

@@ -25,6 +25,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         Map<String, @Nullable Object> page = new LinkedHashMap<>();
         page.put("node", node.value());
         page.put("places", places);
+        page.put("watch", neighbours.storage().isPresent() ? erasures.watch(tenant) : "");
         page.putAll(neighbours.fields());
         return page;
     }
@@ -39,7 +40,8 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
 
     @Override
     public Map<String, @Nullable Object> order(
-            TenantId tenant, String id, String ingestNodes, boolean isHeld, String client) throws IOException {
+            TenantId tenant, String id, String watch, String ingestNodes, boolean isHeld, String client)
+            throws IOException {
         List<BatchId> cuts = new ArrayList<>();
         Set<NodeId> takingPart = new HashSet<>();
         for (String line : ingestNodes.lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
@@ -49,7 +51,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
                 cuts.add(BatchId.parse(words[1]));
             }
         }
-        erasures.order(new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld));
+        erasures.order(new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld), watch);
         return state(tenant);
     }
 

@@ -52,6 +52,9 @@ public final class Erasures implements Erased, Stepper {
     /// The pause after a place has failed.
     private static final Duration RETRY = Duration.ofSeconds(1);
 
+    /// A further watch ends all others, so that their orders are refused.
+    private static final int MAX_WATCHES = 256;
+
     private static final Logger LOG = Logger.getLogger(Erasures.class.getName());
 
     private final ErasureFiles files;
@@ -67,6 +70,7 @@ public final class Erasures implements Erased, Stepper {
     /// When each held pause ends, by the monotonic clock.
     private final Map<TenantId, Long> heldUntilNanos = new ConcurrentHashMap<>();
 
+    private final Map<TenantId, LandingWatch> watches = new ConcurrentHashMap<>();
     private final AtomicLong changes = new AtomicLong();
     private volatile Optional<Intake> intake = Optional.empty();
 
@@ -140,6 +144,35 @@ public final class Erasures implements Erased, Stepper {
     }
 
     // --- orders
+
+    /// Notes from now on which batches of the tenant land in storage.
+    ///
+    /// @return the id for [#order]
+    public synchronized String watch(TenantId tenant) {
+        if (watches.size() >= MAX_WATCHES && !watches.containsKey(tenant)) {
+            watches.clear();
+        }
+        return watches
+                .computeIfAbsent(tenant, _ -> new LandingWatch(clocks.wallNanos() + "." + clocks.monotonicNanos())).id;
+    }
+
+    /// As [#order(Order)], if storage has no batch of the tenant behind the order's cuts.
+    ///
+    /// @param watchId from a call of [#watch] before the first cut; empty to skip the check
+    public synchronized Erasure order(Order order, String watchId) throws IOException {
+        if (watchId.isEmpty() || order.cuts.isEmpty()) {
+            return order(order);
+        }
+        LandingWatch watch = watches.get(order.tenant);
+        if (watch == null || !watch.id.equals(watchId)) {
+            throw new IOException("storage cannot tell whether it has later rows of the tenant, probably because it"
+                    + " has restarted since the command began; it has erased nothing");
+        }
+        synchronized (watch) {
+            watch.refuseIfPassed(order.cuts);
+            return order(order);
+        }
+    }
 
     /// Begins an erasure of all that the node has of the tenant. It replaces an unfinished one.
     ///
@@ -240,13 +273,25 @@ public final class Erasures implements Erased, Stepper {
             return false;
         }
         Long until = heldUntilNanos.get(tenant);
-        return !erasure.done().containsAll(Place.WITH_PAUSE) || until != null && clocks.monotonicNanos() - until < 0;
+        return !erasure.done().containsAll(Place.WITH_PAUSE) || (until != null && clocks.monotonicNanos() - until < 0);
     }
 
     @Override
     public boolean isLeavingStorage(TenantId tenant) {
         Erasure erasure = files.find(tenant);
         return erasure != null && !erasure.done().contains(Place.STORAGE);
+    }
+
+    @Override
+    public boolean mayLand(TenantId tenant, BatchId batch) {
+        LandingWatch watch = watches.get(tenant);
+        if (watch == null) {
+            return !isLeavingStorage(tenant);
+        }
+        synchronized (watch) {
+            watch.note(batch);
+            return !isLeavingStorage(tenant);
+        }
     }
 
     @Override

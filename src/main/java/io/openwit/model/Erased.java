@@ -53,6 +53,11 @@ public interface Erased {
     /// Whether the storage of this node is deleting all files of the tenant, and so must not begin new ones.
     boolean isLeavingStorage(TenantId tenant);
 
+    /// Whether storage may take a batch that is not erased. Storage asks this for each batch that it is about to write.
+    default boolean mayLand(TenantId tenant, BatchId batch) {
+        return !isLeavingStorage(tenant);
+    }
+
     /// A number that rises after [#covers] has become true for further batches.
     long changes();
 }

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.openwit.admin.client.AdminClient;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.disk.FileDisk;
 import io.openwit.handoff.CutProxy;
@@ -14,6 +16,8 @@ import io.openwit.handoff.otlp.FakeBackend.Answer;
 import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,8 +32,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -256,6 +263,53 @@ class EraseTest {
 
         assertThat(missed.code()).isEqualTo(1);
         assertThat(missed.out()).contains("s1: NOT ERASED: it has missed the order that n1 got at ");
+    }
+
+    @Test
+    void rowsThatAreAcceptedAfterALapsedPauseAreKeptAndTheCommandFails() throws Exception {
+        nodes.addAll(Shape.startRoles(
+                directory, Map.of(), port -> port, (role, settings) -> NodeInJvm.start(directory, role, settings)));
+        RunningNode ingest = nodes.get(1);
+        RunningNode storage = nodes.get(2);
+        send(nodes.getFirst(), "acme", MARKER, 0, 5);
+        CompletableFuture<String> slowOrder = new CompletableFuture<>();
+        CompletableFuture<String> mayAnswer = new CompletableFuture<>();
+        HttpServer slow = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        slow.createContext("/", exchange -> {
+            if (exchange.getRequestMethod().equals("POST") && slowOrder.complete("")) {
+                mayAnswer.join();
+            }
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write("""
+                    {"node": "slow", "places": {"input-letters": null}, "finished": true, "members": []}"""
+                    .getBytes(ISO_8859_1));
+            exchange.close();
+        });
+        slow.start();
+        FutureTask<Ended> command = new FutureTask<>(() -> erase(ingest, "--tenant", "acme", "--yes", "--also",
+                storage.url("admin", "").toString(), "--also", "http://127.0.0.1:" + slow.getAddress().getPort()));
+        Thread.ofVirtual().start(command);
+
+        try (AdminClient admin =
+                new AdminClient(ingest.url("admin", "").toString(), Optional.empty(), Optional.empty())) {
+            slowOrder.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            await().atMost(LIMIT).until(() -> {
+                admin.post("/api/erase/hold?tenant=acme&hold=false", "");
+                return Otlp.post(nodes.getFirst(), "logs", Otlp.logs("later", 5, 3), TENANT, "acme")
+                        .statusCode() == 200;
+            });
+            await().atMost(LIMIT).until(() -> Sql.of(storage).linesByService().containsKey("later"));
+            // The command renews the pause while it waits for the slow node.
+            await().atMost(LIMIT).until(() -> admin.get("/api/erase/state?tenant=acme").get("paused").equals(true));
+        } finally {
+            mayAnswer.complete("");
+        }
+        Ended ended = command.get();
+        slow.stop(0);
+
+        assertThat(ended.code()).isEqualTo(1);
+        assertThat(ended.out()).contains("s1: NOT ERASED", "the pause on n1 ended before this order arrived");
+        assertThat(Sql.of(storage).linesByService()).containsEntry("later", 3);
     }
 
     private RunningNode start(String role, Map<String, String> settings) throws IOException {

@@ -142,6 +142,29 @@ class StorageErasureTest {
         assertThat(process.bodies()).containsExactlyInAnyOrder("6-0", "7-0");
     }
 
+    @Test
+    void anOrderIsRefusedIfALaterBatchHasLandedOrStorageHasRestartedSinceThePlan() throws Exception {
+        Path directory = SteppedStore.ROOT.resolveSibling("erasures");
+        Erasures erasures = new Erasures(disk, directory, clocks, process.telemetry);
+        process.lander.obey(erasures);
+        TenantId acme = new TenantId("acme");
+        String watch = erasures.watch(acme);
+        store(ACME, new Rows(5, "acme", SealedLogs.MIDNIGHT, 1), new Rows(6, "other", SealedLogs.MIDNIGHT, 1));
+        clocks.advanceMillis(1);
+        Erasures restarted = new Erasures(disk, directory, clocks, process.telemetry);
+        restarted.watch(acme);
+
+        assertThatThrownBy(() -> erasures.order(orderAt(4), watch)).hasMessageContaining("has later rows");
+        assertThatThrownBy(() -> restarted.order(orderAt(5), watch)).hasMessageContaining("restarted");
+        assertThat(erasures.find(acme)).isEmpty();
+        assertThat(erasures.order(orderAt(5), watch).tenant()).isEqualTo(acme);
+    }
+
+    private static Erasures.Order orderAt(int sequence) {
+        BatchId cut = BatchId.parse("n1-5e0f93aa-3-" + sequence);
+        return new Erasures.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false);
+    }
+
     private void store(Rows... batches) {
         List.of(batches).forEach(process::land);
         SteppedStore.drain(process.converter);

@@ -17,9 +17,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /// Calls the admin address of a node, for the commands that need it.
@@ -64,16 +69,22 @@ public final class AdminClient implements AutoCloseable {
 
     /// @throws CommandException the node cannot be reached, or refuses the request; the message gives its reason
     public Map<String, @Nullable Object> get(String path) throws CommandException, InterruptedException {
-        try (InputStream body = send(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path).body()) {
-            return JsonObject.read(body);
-        } catch (IOException e) {
-            throw broken(e);
-        }
+        return read(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path);
     }
 
-    /// As [#get], for a request that changes something.
+    /// As [#get], for a request that changes something, and may take any time.
     public Map<String, @Nullable Object> post(String path, String text) throws CommandException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8));
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)), path);
+    }
+
+    /// As [#post], within [#ANSWER_TIMEOUT]. A request that fails may have its effect all the same, even later.
+    public Map<String, @Nullable Object> postBriefly(String path, String text)
+            throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)).timeout(ANSWER_TIMEOUT), path);
+    }
+
+    private Map<String, @Nullable Object> read(HttpRequest.Builder request, String path)
+            throws CommandException, InterruptedException {
         try (InputStream body = send(request, path).body()) {
             return JsonObject.read(body);
         } catch (IOException e) {
@@ -116,7 +127,7 @@ public final class AdminClient implements AutoCloseable {
         token.ifPresent(value -> request.header("Authorization", "Bearer " + value));
         HttpResponse<InputStream> response;
         try {
-            response = http.send(request.uri(target).build(), BodyHandlers.ofInputStream());
+            response = exchange(request.uri(target).build());
         } catch (IOException e) {
             Optional<String> certificate = TlsFailure.words(e);
             if (certificate.isPresent()) {
@@ -134,6 +145,24 @@ public final class AdminClient implements AutoCloseable {
             return response;
         }
         throw refused(response);
+    }
+
+    /// The JDK applies the timeout of a request only to the head of its answer, and this applies it to the body too.
+    private HttpResponse<InputStream> exchange(HttpRequest request) throws IOException, InterruptedException {
+        if (request.timeout().isEmpty()) {
+            return http.send(request, BodyHandlers.ofInputStream());
+        }
+        Future<HttpResponse<InputStream>> answer = http.sendAsync(
+                request, _ -> BodySubscribers.mapping(BodySubscribers.ofByteArray(), ByteArrayInputStream::new));
+        try {
+            return answer.get(request.timeout().get().toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new IOException("request timed out", e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } finally {
+            answer.cancel(true);
+        }
     }
 
     private CommandException refused(HttpResponse<InputStream> response) {

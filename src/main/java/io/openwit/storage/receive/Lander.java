@@ -338,7 +338,7 @@ public final class Lander implements Stepper, AutoCloseable {
         } catch (IOException e) {
             return refuse("storage cannot check whether the batch was erased: " + e.getMessage());
         }
-        if (erased.isLeavingStorage(metadata.tenant())) {
+        if (!erased.mayLand(metadata.tenant(), metadata.id())) {
             return new NotNow("the earlier rows of " + metadata.tenant() + " are being erased");
         }
         DayPartition partition = arrival.partition();
