@@ -10,6 +10,7 @@ import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.archive.CatalogueEntry.LeftOut;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
+import io.openwit.handoff.GapPolicy;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.Batch;
@@ -121,6 +122,22 @@ class ArchiveGapTest {
         assertThat(ArchiveGap.list(disk, dir)).isNotEmpty();
         assertEveryBatchIsArchivedOrInAGap();
         assertThat(ArchiveGap.list(disk, dir)).allSatisfy(gap -> assertThat(gap.bytes()).isLessThanOrEqualTo(SEGMENT));
+    }
+
+    @Test
+    void aSlowArchiveGivesWayBeforeTheLogIsFullWhateverItsLimitIs() throws Exception {
+        restart(OnLag.GAP, 1L << 40);
+        GapPolicy policy = new GapPolicy(1L << 40, follower, () -> false, clocks);
+
+        while (!policy.isGapDue()) {
+            assertThat(wal.whyNoRoom(64 << 10)).isNull();
+            appendOne();
+            clocks.advanceMillis(200);
+            wal.keeper().step();
+        }
+
+        assertThat(follower.lagBytes()).isGreaterThan(MAX_LOG * 3 / 4);
+        assertThat(wal.heldFrom()).as("its backlog counts for no tenant").isEqualTo(wal.durable());
     }
 
     /// The restart closes the segment that holds the archive's backlog.
