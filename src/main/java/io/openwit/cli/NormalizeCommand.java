@@ -17,9 +17,13 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.json.TextStart;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
+import io.openwit.source.Compression;
+import io.openwit.source.CorruptBodyException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +50,7 @@ import picocli.CommandLine.Spec;
 final class NormalizeCommand implements Callable<Integer> {
     /// The member with which an OTLP request begins.
     private static final Pattern FIRST_MEMBER =
-            Pattern.compile("\\A\\uFEFF?\\s*\\{\\s*\"resource_?(logs|spans|metrics)\"", Pattern.CASE_INSENSITIVE);
+            Pattern.compile("\\A\\s*\\{\\s*\"resource_?(logs|spans|metrics)\"", Pattern.CASE_INSENSITIVE);
 
     /// The bytes in which [#FIRST_MEMBER] is looked for.
     private static final int START_BYTES = 1024;
@@ -80,10 +84,7 @@ final class NormalizeCommand implements Callable<Integer> {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
         int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
-        byte[] request = System.in.readNBytes(maxBytes + 1);
-        if (request.length > maxBytes) {
-            throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
-        }
+        byte[] request = read(System.in, maxBytes, 0);
         Optional<Signal> found = signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         Encoding encoding = kind == Signal.LOGS && found.isEmpty() ? Encoding.NDJSON : Encoding.JSON;
@@ -102,6 +103,25 @@ final class NormalizeCommand implements Callable<Integer> {
         };
     }
 
+    /// Reads a request, and undoes the compressions that its first bytes show.
+    ///
+    /// @param layers the number of compressions that have been undone
+    private static byte[] read(InputStream in, int maxBytes, int layers) throws CommandException, IOException {
+        byte[] request = in.readNBytes(maxBytes + 1);
+        if (request.length > maxBytes) {
+            throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
+        }
+        Compression compression = Compression.ofStart(request, request.length);
+        if (compression == Compression.IDENTITY || layers == Compression.MAX_LAYERS) {
+            return request;
+        }
+        try (InputStream content = compression.decompress(request, request.length)) {
+            return read(content, maxBytes, layers + 1);
+        } catch (CorruptBodyException e) {
+            throw CommandException.failed("the request is refused: " + e.reason());
+        }
+    }
+
     private static String shown(Signal signal, DryRun.Result result) throws CommandException {
         try {
             return DryRunJson.stored(signal, result);
@@ -112,7 +132,8 @@ final class NormalizeCommand implements Callable<Integer> {
 
     /// The signal that an OTLP request in JSON names; empty for log lines.
     private static Optional<Signal> signalOf(byte[] request) {
-        String start = new String(request, 0, Math.min(request.length, START_BYTES), UTF_8);
+        int from = TextStart.behindMark(request, 0, request.length);
+        String start = new String(request, from, Math.min(request.length - from, START_BYTES), UTF_8);
         Matcher member = FIRST_MEMBER.matcher(start);
         if (!member.find()) {
             return Optional.empty();
@@ -131,7 +152,7 @@ final class NormalizeCommand implements Callable<Integer> {
             err.println("rejected: " + rows(accepted.rejected()) + ": " + String.join("; ", result.reasons()));
         }
         result.mended().forEach((reason, rows) -> err.println("mended: " + rows(rows) + ": " + reason.text()));
-        if (accepted.rows() + accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
+        if (accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
             err.println(accepted.notice());
         }
         reached.print(err);

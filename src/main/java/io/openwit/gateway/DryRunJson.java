@@ -59,8 +59,8 @@ public final class DryRunJson {
             for (String reason : result.reasons()) {
                 out.writeString(reason);
             }
-            if (accepted.rows() + accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
-                out.writeString(accepted.notice()); // says why no rows were found
+            if (accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
+                out.writeString(accepted.notice()); // what the client would be told
             }
             out.writeEndArray();
             out.writeObjectFieldStart("mended");

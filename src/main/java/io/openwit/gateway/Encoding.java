@@ -22,6 +22,10 @@ public enum Encoding {
         return this == NDJSON || this == NDJSON_REDACTED || this == TEXT;
     }
 
+    boolean isText() {
+        return this == JSON || isLines();
+    }
+
     public boolean isRedacted() {
         return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED;
     }

@@ -4,13 +4,12 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Signal;
-import io.openwit.otlp.json.TextStart;
 import io.openwit.telemetry.RequestTrace;
 import org.jspecify.annotations.Nullable;
 
 /// One OTLP export request from a door.
 ///
-/// @param encoding as the client or the topic names it; log lines in JSON become [Encoding#NDJSON]
+/// @param encoding as the client or the topic names it; [Encoding#JSON] may also be log lines
 /// @param body decompressed; the door owns it and closes it after the answer
 /// @param idempotencyKey the client's name for the request, at most [#MAX_IDEMPOTENCY_KEY_BYTES] in UTF-8. A request
 ///     with the same key and the same content is a duplicate, whatever the times of its rows
@@ -33,13 +32,6 @@ public record ExportRequest(
         String source,
         RequestTrace trace) {
     public static final int MAX_IDEMPOTENCY_KEY_BYTES = 128;
-
-    public ExportRequest {
-        // Log shippers such as Fluent Bit and Vector post them as application/json.
-        if (encoding == Encoding.JSON && signal == Signal.LOGS && TextStart.isLines(body.array(), 0, body.length())) {
-            encoding = Encoding.NDJSON;
-        }
-    }
 
     /// The name that identifies the request; null if only its content does.
     @Nullable

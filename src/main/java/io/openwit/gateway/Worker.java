@@ -17,16 +17,20 @@ import io.openwit.model.Outcome.Refusal;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
+import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
 import io.openwit.model.Wakeup;
 import io.openwit.otlp.RejectedRows;
+import io.openwit.otlp.answer.BinaryData;
 import io.openwit.otlp.answer.MendReason;
 import io.openwit.otlp.answer.NothingUnderstood;
 import io.openwit.otlp.answer.ReadResult;
 import io.openwit.otlp.answer.RejectReason;
 import io.openwit.otlp.answer.RequestTimes;
 import io.openwit.otlp.json.JsonTranscoder;
+import io.openwit.otlp.json.TextStart;
+import io.openwit.otlp.json.TextStart.Content;
 import io.openwit.otlp.loglines.NdjsonTranscoder;
 import io.openwit.otlp.rules.RowRules;
 import io.openwit.otlp.wire.ByteSink;
@@ -229,16 +233,25 @@ final class Worker implements Stepper {
 
     /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
     /// delivered.
-    private Outcome decode(ExportRequest request, Reading reading) {
+    private Outcome decode(ExportRequest sent, Reading reading) {
         result.clear();
-        byte[] bytes = request.body().array();
-        int length = request.body().length();
+        byte[] bytes = sent.body().array();
+        int length = sent.body().length();
+        // Log shippers and scripts post their lines as application/json.
+        Content content = sent.encoding() == Encoding.JSON && sent.signal() == Signal.LOGS
+                ? TextStart.content(bytes, 0, length)
+                : Content.REQUEST;
+        ExportRequest request = content == Content.REQUEST ? sent : sent.in(Encoding.NDJSON);
         RequestTimes.Precision times;
         try {
+            refuseBinary(request.encoding(), bytes, length);
             applyRules(request);
             if (!request.encoding().isProtobuf()) {
                 length = transcode(request, bytes, length);
                 bytes = transcoded.array();
+            }
+            if (content == Content.ONE_LINE && result.rejected() > 0) {
+                throw new MalformedRequestException(result.firstReason());
             }
             arrowMemory.release();
             reading.length(length);
@@ -276,7 +289,21 @@ final class Worker implements Stepper {
         reading.finish(times);
         countRejected(reading.pending());
         countMended(request);
-        return new Accepted(0, 0, result.rejected(), result.notice());
+        return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
+    }
+
+    private static void refuseBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
+        String cause = encoding == Encoding.ARROW ? "" : BinaryData.findFormat(body, length, encoding.isText());
+        if (cause.isEmpty() && encoding.isText()) {
+            int start = TextStart.open(body, 0, length);
+            // The parser of JSON finds other faults itself.
+            if (encoding == Encoding.TEXT || !TextStart.beginsJson(body, start, length)) {
+                cause = BinaryData.findNoise(body, start, length, true);
+            }
+        }
+        if (!cause.isEmpty()) {
+            throw new MalformedRequestException(cause);
+        }
     }
 
     private void applyRules(ExportRequest request) {

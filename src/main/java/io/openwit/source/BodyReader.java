@@ -3,6 +3,8 @@ package io.openwit.source;
 import io.netty.buffer.ByteBuf;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.model.Outcome.Refusal;
+import io.openwit.model.Outcome.Rejected;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -75,13 +77,46 @@ public final class BodyReader {
         return isDone[0];
     }
 
-    /// As [#decompressQuickly], for any body. Blocks while as many bodies as there are cores are being decompressed.
+    /// As [#decompressQuickly], for any body. Blocks like [#rewrite].
     public void decompress(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
-        RequestBody.Rewriter content = (packed, length) -> {
+        rewrite(body, (packed, length) -> {
             if (!fill(body, packing, packed, length, maxBytes)) {
                 throw new LargeBodyException();
             }
-        };
+        });
+    }
+
+    /// Whether the first bytes of a body show a compression that [#unpack] undoes.
+    public static boolean isPacked(RequestBody body) {
+        return Compression.ofStart(body.array(), body.length()) != Compression.IDENTITY;
+    }
+
+    /// As [#decompress], for the compressions that a body has without declaring them.
+    public void unpack(RequestBody body) throws IOException, BodyRefusedException {
+        for (int layers = 0; isPacked(body); layers++) {
+            if (layers == Compression.MAX_LAYERS) {
+                throw new CorruptBodyException("the body is compressed more than " + layers + " times");
+            }
+            decompress(new Packing(Compression.ofStart(body.array(), body.length()), false), body);
+        }
+    }
+
+    /// As [#unpack], for the value of a Kafka record or of a dead letter, up to the limit of a request.
+    public static void unpackValue(RequestBody body) throws BodyRefusedException {
+        try {
+            if (isPacked(body)) {
+                new BodyReader(body.maxBytes()).unpack(body);
+            }
+        } catch (LargeBodyException _) {
+            throw new BodyRefusedException(new Rejected(
+                    Refusal.TOO_LARGE, "the value is larger than " + body.maxBytes() + " bytes after decompression"));
+        } catch (IOException e) {
+            throw new BodyRefusedException(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
+        }
+    }
+
+    /// Lets `content` write a body again. Blocks while as many bodies as there are cores are being written.
+    public void rewrite(RequestBody body, RequestBody.Rewriter content) throws IOException, BodyRefusedException {
         turns.acquireUninterruptibly();
         try {
             if (body.length() <= body.maxReplaceableBytes() || body.length() > MAX_UNCOVERED_BYTES) {

@@ -25,6 +25,9 @@ public enum Compression {
     /// long it holds its thread, and the garbage collector unless that is G1.
     public static final int MAX_WHOLE_BYTES = 1 << 21;
 
+    /// Most compressions that are undone without being declared, one within the other.
+    public static final int MAX_LAYERS = 3;
+
     private static final Compression[] ALL = values();
 
     private final List<String> labels;
@@ -43,6 +46,16 @@ public enum Compression {
         return Arrays.stream(ALL)
                 .filter(compression -> compression.labels.stream().anyMatch(label::equalsIgnoreCase))
                 .findFirst();
+    }
+
+    /// Recognises gzip and zstd by their first bytes, with which no text and no OTLP request begins. Any other body is
+    /// [#IDENTITY]. Source: RFC 1952; RFC 8878, also for the skippable frame with which `pzstd` begins.
+    public static Compression ofStart(byte[] body, int length) {
+        int start = length < 4 ? 0 : body[0] << 24 | (body[1] & 0xFF) << 16 | (body[2] & 0xFF) << 8 | (body[3] & 0xFF);
+        if (start >>> 16 == 0x1F8B) {
+            return GZIP;
+        }
+        return start == 0x28B52FFD || (start & 0xF0FFFFFF) == 0x502A4D18 ? ZSTD : IDENTITY;
     }
 
     /// Returns the decompressed bytes of `in`, in limited memory. Closing the stream frees native memory and closes

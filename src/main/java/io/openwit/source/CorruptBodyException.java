@@ -2,7 +2,7 @@ package io.openwit.source;
 
 import java.io.IOException;
 
-/// The bytes of a body do not match its compression. Unlike other I/O errors, this is the sender's fault.
+/// The bytes of a body do not match its compression or charset. Unlike other I/O errors, this is the sender's fault.
 public final class CorruptBodyException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.github.luben.zstd.Zstd;
 import io.openwit.process.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -13,6 +14,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -35,8 +37,12 @@ class NormalizeCommandTest {
     private Path directory;
 
     private int normalize(String request, String... options) {
+        return normalize(request.getBytes(UTF_8), options);
+    }
+
+    private int normalize(byte[] request, String... options) {
         InputStream before = System.in;
-        System.setIn(new ByteArrayInputStream(request.getBytes(UTF_8)));
+        System.setIn(new ByteArrayInputStream(request));
         try {
             String[] arguments = new String[options.length + 1];
             arguments[0] = "normalize";
@@ -68,6 +74,19 @@ class NormalizeCommandTest {
                 "rejected: 1 row: span with an invalid trace id or span id: they must have 16 and 8 bytes and not be all"
                         + " zero");
         assertThat(directory.resolve("data")).doesNotExist();
+    }
+
+    @Test
+    void aFileIsReadAsAtTheDoor() {
+        byte[] packed = Zstd.compress(Zstd.compress(("\0".repeat(2_000) + SPANS).getBytes(UTF_8)));
+
+        assertThat(normalize(packed)).isZero();
+        assertThat(out.toString()).contains("resourceSpans");
+        assertThat(normalize("{\"logs\":[{\"msg\":\"m\"}]}")).isZero();
+        assertThat(err.toString()).contains("was stored as one row");
+        assertThat(normalize(Arrays.copyOf(packed, packed.length - 1))).isOne();
+        assertThat(normalize("PK\3\4")).isOne();
+        assertThat(err.toString()).contains("not valid zstd", "the format zip");
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.source.BodyReader;
 import io.openwit.source.kafka.KafkaRecord;
 import io.openwit.source.kafka.TopicRule;
 import java.util.List;
@@ -62,6 +63,7 @@ final class InputRedrive {
             RequestBody body = to.newBody(tenant == null ? TenantId.DEFAULT : tenant, letter.source());
             try {
                 body.write(value, 0, value.length);
+                BodyReader.unpackValue(body);
                 return to.submit(request.apply(body)).outcome().whenComplete((_, _) -> body.close());
             } catch (BodyRefusedException | IllegalArgumentException e) {
                 body.close();

@@ -77,7 +77,7 @@ public final class Utf8 {
     /// Length of the multi-byte character at `at`; 0 if it is invalid.
     ///
     /// Source: RFC 3629, section 4.
-    private static int width(byte[] bytes, int at, int end) {
+    public static int width(byte[] bytes, int at, int end) {
         int lead = bytes[at] & 0xff;
         int width = lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;
         if (width == 0 || at + width > end) {

@@ -173,6 +173,11 @@ public final class RequestBody implements AutoCloseable {
         return spare < BufferPool.FIRST_CAPACITY ? 0 : Long.highestOneBit(spare);
     }
 
+    /// The limit of a request.
+    public int maxBytes() {
+        return maxBytes;
+    }
+
     /// The tenant whose share of the memory the request uses.
     public TenantId tenant() {
         return tenant;

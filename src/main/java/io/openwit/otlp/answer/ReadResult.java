@@ -7,6 +7,7 @@ import java.util.function.ObjLongConsumer;
 public final class ReadResult {
     private static final RejectReason[] REJECT_REASONS = RejectReason.values();
     private static final MendReason[] MEND_REASONS = MendReason.values();
+    private static final String UNDECLARED_CHARSET = "check the charset in Content-Type: invalid UTF-8 became U+FFFD";
 
     private final long[] rejectedBy = new long[REJECT_REASONS.length];
     private final long[] mendedBy = new long[MEND_REASONS.length];
@@ -18,6 +19,7 @@ public final class ReadResult {
     private long markedRejected;
     private int markedPlaces;
     private String firstReason = "";
+    private String advice = "";
 
     /// Further texts of a reason are left out when they have this many characters together.
     private static final int MAX_DETAIL_CHARS = 2_000;
@@ -47,17 +49,29 @@ public final class ReadResult {
 
     /// What the client is told about rows that were rejected, or have lost data; empty if there is nothing to tell.
     public String notice() {
+        return notice(false);
+    }
+
+    /// @param isText whether the request came as a text, in which invalid UTF-8 is probably another charset
+    public String notice(boolean isText) {
         StringBuilder notice = new StringBuilder(firstReason);
+        notice.append(notice.isEmpty() || advice.isEmpty() ? "" : "; ").append(advice);
         for (MendReason reason : MEND_REASONS) {
-            if (mended(reason) > 0 && !reason.notice().isEmpty()) {
+            String told = isText && reason == MendReason.UTF8 ? UNDECLARED_CHARSET : reason.notice();
+            if (mended(reason) > 0 && !told.isEmpty()) {
                 notice.append(notice.isEmpty() ? "" : "; ")
-                        .append(reason.notice())
+                        .append(told)
                         .append(" in ")
                         .append(mended(reason))
                         .append(mended(reason) == 1 ? " row" : " rows");
             }
         }
         return notice.toString();
+    }
+
+    /// Adds to the [#notice] how the client should have sent its request.
+    public void advise(String how) {
+        advice = how;
     }
 
     public long rejected(RejectReason reason) {
@@ -117,6 +131,7 @@ public final class ReadResult {
         rows = 0;
         rejected = 0;
         firstReason = "";
+        advice = "";
         rejectedRows.clear();
         rejectedLines.clear();
     }

@@ -1,11 +1,6 @@
 package io.openwit.otlp.json;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.otlp.wire.MalformedRequestException;
-import java.util.Arrays;
-import java.util.List;
-import java.util.stream.Stream;
 
 /// Finds out how a text is encoded, and whether it is an OTLP request or log lines.
 ///
@@ -13,63 +8,126 @@ import java.util.stream.Stream;
 public final class TextStart {
     private static final int MARK_BYTES = 3;
 
-    /// Begins the name of every member of an OTLP request.
-    private static final byte[] OTLP = "\"resource".getBytes(UTF_8);
+    /// The members of OTLP requests, and those that a client may put in their place; in lower case, without `_`.
+    private static final String[] OF_OTLP = {
+        "resourcelogs", "resourcespans", "resourcemetrics", "resourceprofiles", "scopelogs"
+    };
 
-    /// The first members of a record of Fluent Bit, which is its time, and of the envelopes of clouds.
-    private static final List<byte[]> OF_LINES = Stream.of(
-            "date", "messageType", "owner", "logGroup", "logEvents", "Records", "records", "entries", "kind")
-            .map(name -> ('"' + name + '"').getBytes(UTF_8))
-            .toList();
+    /// What a text in JSON is.
+    public enum Content {
+        /// An OTLP request of any signal, an empty object, or no JSON.
+        REQUEST,
+        /// One object without a member of OTLP. It may have flaws.
+        ONE_LINE,
+        /// An array, or several objects.
+        LINES
+    }
 
     private TextStart() {}
 
-    /// Skips a UTF-8 byte order mark, which PowerShell and Notepad write.
+    /// Skips NULs, which a file has after `copytruncate` or a crash, and a UTF-8 byte order mark, which PowerShell and
+    /// Notepad write.
     ///
-    /// @return the position after the mark, or `from` if there is none
+    /// @return the position after them, or `from` if there are none
     public static int behindMark(byte[] text, int from, int end) {
-        boolean mark = end - from >= MARK_BYTES
-                && text[from] == (byte) 0xEF
-                && text[from + 1] == (byte) 0xBB
-                && text[from + 2] == (byte) 0xBF;
-        return mark ? from + MARK_BYTES : from;
+        int at = from;
+        while (at < end && text[at] == 0) {
+            at++;
+        }
+        boolean mark = end - at >= MARK_BYTES
+                && text[at] == (byte) 0xEF
+                && text[at + 1] == (byte) 0xBB
+                && text[at + 2] == (byte) 0xBF;
+        return mark ? at + MARK_BYTES : at;
     }
 
-    /// Skips a UTF-8 byte order mark at the start of a request.
+    /// As [#behindMark], at the start of a request.
     ///
     /// @throws MalformedRequestException the text is in UTF-16 or UTF-32
     public static int open(byte[] text, int from, int end) throws MalformedRequestException {
-        if (end - from >= 2) {
-            int first = text[from] & 0xFF;
-            int second = text[from + 1] & 0xFF;
+        // Without its leading zeros, big-endian text looks like little-endian text.
+        int at = behindMark(text, from, end);
+        if (end - at >= 2) {
+            int first = text[at] & 0xFF;
+            int second = text[at + 1] & 0xFF;
             boolean marked = first + second == 0xFE + 0xFF && Math.max(first, second) == 0xFF;
-            if (marked || first == 0 || second == 0) {
-                boolean wide = end - from >= 4
-                        && (first == 0 && second == 0 || text[from + 2] == 0 && text[from + 3] == 0);
-                throw new MalformedRequestException(
-                        "the text is encoded in " + (wide ? "UTF-32" : "UTF-16") + ": send it in UTF-8");
+            if (marked || (first != 0 && second == 0)) {
+                boolean wide = end - at >= 4 && text[at + 2] == 0 && text[at + 3] == 0;
+                throw new MalformedRequestException("the text is encoded in " + (wide ? "UTF-32" : "UTF-16")
+                        + ": send it in UTF-8, or name its charset in Content-Type");
             }
         }
-        return behindMark(text, from, end);
+        return at;
     }
 
-    /// Whether a text in JSON has log lines and is no OTLP request: an array, several objects, an envelope, or a
-    /// record of Fluent Bit. Fluent Bit names the type `application/json` for each of its formats.
-    public static boolean isLines(byte[] text, int offset, int length) {
+    /// Whether an object with a name, or an array of objects, begins at `from`.
+    public static boolean beginsJson(byte[] text, int from, int end) {
+        int next = behindSpace(text, from + 1, end);
+        return next < end && ((text[from] == '{' && text[next] == '"') || (text[from] == '[' && text[next] == '{'));
+    }
+
+    /// Tells OTLP from log lines. It reads an OTLP request only up to its member, and other texts up to their second
+    /// object.
+    public static Content content(byte[] text, int offset, int length) {
         int end = offset + length;
         int start = behindSpace(text, behindMark(text, offset, end), end);
-        if (start == end || text[start] != '{') {
-            return start < end && text[start] == '[';
+        if (start < end && text[start] == '[') {
+            return Content.LINES;
         }
-        int name = behindSpace(text, start + 1, end);
-        if (startsWith(OTLP, text, name, end)) {
-            return false;
+        if (!beginsJson(text, start, end)) {
+            int next = behindSpace(text, start + 1, end);
+            boolean isEmptyObject = next < end && text[start] == '{' && text[next] == '}';
+            return isEmptyObject && hasNextObject(text, next + 1, end) ? Content.LINES : Content.REQUEST;
         }
-        if (OF_LINES.stream().anyMatch(first -> startsWith(first, text, name, end))) {
-            return true;
+        int depth = 0;
+        boolean inString = false;
+        int at = start;
+        do {
+            switch (text[at++]) {
+                case '"' -> {
+                    if (!inString && depth == 1 && isOfOtlp(text, at, end)) {
+                        return Content.REQUEST;
+                    }
+                    inString = !inString;
+                }
+                case '\\' -> at++;
+                case '{' -> depth += inString ? 0 : 1;
+                case '}' -> depth -= inString ? 0 : 1;
+                default -> {
+                }
+            }
+        } while (depth > 0 && at < end);
+        // If the object is not closed, it may be a line that was cut off.
+        return hasNextObject(text, depth == 0 ? at : start + 1, end) ? Content.LINES : Content.ONE_LINE;
+    }
+
+    /// Whether the string whose content begins at `from` is the name of a member in [#OF_OTLP].
+    private static boolean isOfOtlp(byte[] text, int from, int end) {
+        for (String name : OF_OTLP) {
+            int at = from;
+            int matched = 0;
+            while (at < end
+                    && matched < name.length()
+                    && (text[at] == '_' || Character.toLowerCase(text[at]) == name.charAt(matched))) {
+                matched += text[at++] == '_' ? 0 : 1;
+            }
+            if (matched == name.length() && at < end && text[at] == '"') {
+                int colon = behindSpace(text, at + 1, end);
+                return colon < end && text[colon] == ':';
+            }
         }
-        int next = behindSpace(text, behindObject(text, start, end), end);
-        return next < end && text[next] == '{';
+        return false;
+    }
+
+    /// Whether an object comes next, or begins a later line.
+    private static boolean hasNextObject(byte[] text, int from, int end) {
+        int next = behindSpace(text, from, end);
+        for (int i = next; i < end; i++) {
+            if (text[i] == '{' && (i == next || text[i - 1] == '\n' || text[i - 1] == 0)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static int behindSpace(byte[] text, int from, int end) {
@@ -78,31 +136,5 @@ public final class TextStart {
             i++;
         }
         return i;
-    }
-
-    private static boolean startsWith(byte[] start, byte[] text, int from, int end) {
-        return end - from >= start.length && Arrays.equals(start, 0, start.length, text, from, from + start.length);
-    }
-
-    /// The position behind the object that begins at `from`, or `end` if it is not closed.
-    private static int behindObject(byte[] text, int from, int end) {
-        int depth = 0;
-        boolean inString = false;
-        for (int i = from; i < end; i++) {
-            switch (text[i]) {
-                case '"' -> inString = !inString;
-                case '\\' -> i++;
-                case '{' -> depth += inString ? 0 : 1;
-                case '}' -> {
-                    depth -= inString ? 0 : 1;
-                    if (depth == 0) {
-                        return i + 1;
-                    }
-                }
-                default -> {
-                }
-            }
-        }
-        return end;
     }
 }

@@ -22,10 +22,17 @@ final class JsonValues {
     private static final int ELEMENT = 10;
 
     private final JsonText json;
+    private boolean bytesAreText;
 
     /// @param json the text to read; its owner opens and closes it
     JsonValues(JsonText json) {
         this.json = json;
+    }
+
+    /// Sets whether an array of numbers up to 255 is a text. journald writes a text so if it has control characters or
+    /// invalid UTF-8. Source: systemd, "Journal JSON Format".
+    void bytesAreText(boolean areText) {
+        bytesAreText = areText;
     }
 
     /// Reads a value and writes it as the content of an AnyValue.
@@ -52,6 +59,9 @@ final class JsonValues {
     private void value(ByteSink out, int depth) throws MalformedRequestException {
         if (depth > JsonTranscoder.MAX_DEPTH) {
             throw json.malformed("a value is nested deeper than " + JsonTranscoder.MAX_DEPTH);
+        }
+        if (bytesAreText && takeBytes(out)) {
+            return;
         }
         switch (json.next()) {
             case '"' -> {
@@ -83,6 +93,30 @@ final class JsonValues {
             }
             default -> number(out);
         }
+    }
+
+    /// Reads an array of bytes and writes it as a text. Returns false, and reads nothing, if another value comes next.
+    private boolean takeBytes(ByteSink out) throws MalformedRequestException {
+        int at = json.position();
+        int before = out.length();
+        out.putTag(STRING_VALUE);
+        int start = out.openShort();
+        boolean goesOn = json.take('[');
+        while (goesOn && json.next() >= '0' && json.next() <= '9') {
+            double number = json.number(out);
+            if (number != ((int) number & 0xFF)) {
+                break;
+            }
+            out.put((int) number);
+            if (json.take(']')) {
+                out.closeShort(start);
+                return true;
+            }
+            goesOn = json.take(',');
+        }
+        json.goTo(at);
+        out.truncate(before);
+        return false;
     }
 
     /// Converts an integer that fits in 64 bits to an int, and any other number to a double.

@@ -104,7 +104,8 @@ final class LogFields {
     /// @return whether the field has taken the value
     boolean take(Name name, int at, ByteSink in, long value) throws LargeRequestException {
         int field = name.field().ordinal();
-        if (name.rank() >= ranks[field] || onlyLevel && !isLevel(name.field())) {
+        boolean isOutranked = name.rank() >= ranks[field] && !name.equals(LogNames.LEVEL);
+        if (isOutranked || onlyLevel && !isLevel(name.field())) {
             return false;
         }
         int before = texts.length();

@@ -35,6 +35,10 @@ final class LogLevel {
 
     private boolean ofSyslog;
     private boolean ofSerilog;
+    private boolean ofWindows;
+
+    /// The severity number of [LogNames#LEVEL] if the line is an event of Windows, even if a name wins as its text.
+    private int inWindows;
 
     /// Begins a line.
     void clear() {
@@ -43,12 +47,15 @@ final class LogLevel {
         explicit = 0;
         ofSyslog = false;
         ofSerilog = false;
+        ofWindows = false;
+        inWindows = LogSeverities.UNKNOWN;
     }
 
     /// Notes the name of a member, because some loggers can only be recognised by their other members.
     void see(String plainName) {
         ofSyslog |= LogNames.isOfSyslog(plainName);
         ofSerilog |= plainName.equals(SERILOG_TIME);
+        ofWindows |= LogNames.isOfWindows(plainName);
     }
 
     /// Takes the value of a member, unless it is no level or has a higher rank than the level before.
@@ -60,13 +67,16 @@ final class LogLevel {
         if (NUMBER.matcher(written).matches()) {
             read = Integer.parseInt(written);
             found = LogSeverities.ofNumber(read, name.scale()) == LogSeverities.UNKNOWN ? Kind.NONE : Kind.NUMBER;
+            inWindows = name.equals(LogNames.LEVEL) ? LogSeverities.ofNumber(read, Scale.WINDOWS) : inWindows;
         } else {
             read = LogSeverities.ofName(written);
             found = read != LogSeverities.UNKNOWN ? Kind.NAME
                     : isText && !written.isBlank() ? Kind.UNKNOWN_NAME
                             : Kind.NONE;
         }
-        int itsRank = found == Kind.UNKNOWN_NAME ? UNKNOWN_RANK + name.rank() : name.rank();
+        // Windows translates the names of its levels.
+        boolean isUnknown = found == Kind.UNKNOWN_NAME && name.scale() != Scale.WINDOWS;
+        int itsRank = isUnknown ? UNKNOWN_RANK + name.rank() : name.rank();
         if (found == Kind.NONE || name.guarded() && found != Kind.NAME || itsRank >= rank) {
             return false;
         }
@@ -94,13 +104,16 @@ final class LogLevel {
 
     /// Whether the severity number says all that the line says, so that no text is needed.
     boolean isSeverityNumber() {
-        return kind == Kind.NUMBER && value == severity();
+        return kind == Kind.NUMBER && !ofWindows && value == severity();
     }
 
     /// The severity number of OpenTelemetry; 0 if it is unknown.
     int severity() {
         if (explicit > 0) {
             return explicit;
+        }
+        if (ofWindows && !ofSyslog && inWindows != LogSeverities.UNKNOWN) {
+            return inWindows;
         }
         return switch (kind) {
             case NONE -> ofSerilog ? LogSeverities.INFO : 0; // Serilog leaves out this level

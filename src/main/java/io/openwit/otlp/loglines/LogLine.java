@@ -42,6 +42,9 @@ final class LogLine {
     private long merged;
 
     private boolean mayHaveEvents;
+    private boolean hasArray;
+    private boolean hasArrayOfObjects;
+    private boolean isOfJournal;
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
@@ -65,11 +68,29 @@ final class LogLine {
     ///
     /// @throws MalformedRequestException no JSON object comes next, or a value is nested too deeply
     void read() throws MalformedRequestException {
+        int start = json.position();
+        readAfresh();
+        // The members that tell journald may come after its arrays of bytes.
+        if (isOfJournal && hasArray) {
+            json.goTo(start);
+            values.bytesAreText(true);
+            try {
+                readAfresh();
+            } finally {
+                values.bytesAreText(false);
+            }
+        }
+    }
+
+    private void readAfresh() throws MalformedRequestException {
         fields.clear();
         attributes.clear();
         inner.clear();
         Arrays.fill(leftOut, 0);
         mayHaveEvents = false;
+        hasArray = false;
+        hasArrayOfObjects = false;
+        isOfJournal = false;
         object();
     }
 
@@ -86,6 +107,10 @@ final class LogLine {
 
     boolean hasMessageOrLevel() {
         return fields.has(Field.BODY) || fields.hasLevel();
+    }
+
+    boolean looksLikeEnvelope() {
+        return hasArrayOfObjects && !hasMessageOrLevel() && !fields.has(Field.TIME);
     }
 
     private void object() throws MalformedRequestException {
@@ -153,7 +178,13 @@ final class LogLine {
         json.expect(':');
         int first = json.next();
         int at = json.position();
-        mayHaveEvents |= first == '[' && !LogNames.marksOfEvents(name).isEmpty();
+        isOfJournal |= LogNames.isOfJournal(name);
+        if (first == '[') {
+            mayHaveEvents |= !LogNames.marksOfEvents(name).isEmpty();
+            hasArray = true;
+            hasArrayOfObjects |= json.take('[') && json.next() == '{';
+            json.goTo(at);
+        }
         attributes.putTag(JsonValues.VALUE);
         int value = attributes.openMessage();
         values.write(attributes);

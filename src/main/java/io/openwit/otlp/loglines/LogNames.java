@@ -6,6 +6,7 @@ import io.openwit.otlp.loglines.LogSeverities.Scale;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +49,13 @@ final class LogNames {
     /// Members that only lines with syslog's levels have: the message of GELF, and the facility.
     private static final Set<String> OF_SYSLOG = Set.of("shortmessage", "facility", "syslogfacility");
 
-    /// In lower case this is rather the priority of a task, so only journald's spelling is known.
+    /// Names that are known only in the spelling of journald or Windows. In lower case they are rather the priority of
+    /// a task, or the data of an application.
     private static final String PRIORITY = "PRIORITY";
+
+    private static final String TIME_CREATED = "TimeCreated";
+    private static final String EVENT_ID = "EventID";
+    private static final String PROVIDER_NAME = "ProviderName";
 
     /// Fluent Bit's `Merge_Log_Key` in the usual configurations: the members of the logger's line.
     static final String MERGED = "logprocessed";
@@ -82,6 +88,7 @@ final class LogNames {
         enter(Field.TIME, "_time", "_timestamp"); // VictoriaLogs, OpenObserve
         enter(Field.TIME, "time_unix_nano"); // OTLP
         enter(Field.TIME, "timestamp_seconds"); // Google Cloud
+        enter(Field.TIME, TIME_CREATED); // Windows
         enter(Field.TIME, "date"); // Fluent Bit
         enter(Field.TIME, "start_time"); // Envoy, log4js
         enter(Field.TIME, "_meta.date", "syslog.timestamp"); // tslog, Elixir's LoggerJSON
@@ -97,6 +104,7 @@ final class LogNames {
         enter(Field.SEVERITY, "level.name"); // Monolog, Python
         enter(Field.SEVERITY, "level.level_str"); // log4js
         enter(Field.SEVERITY, Scale.OTEL, "severity"); // Google Cloud
+        enter(Field.SEVERITY, Scale.WINDOWS, "level_display_name"); // Windows, in the language of the machine
         enter(Field.SEVERITY, "level"); // most loggers
         enter(Field.SEVERITY, "log.level"); // Elastic Common Schema, ASP.NET
         enter(Field.SEVERITY, "lvl"); // log15
@@ -141,6 +149,9 @@ final class LogNames {
         enterGuarded(Field.SERVICE, "service.name", "service", "otel_service_name");
         enter(Field.RESOURCE, "resource");
     }
+
+    /// The name under which Windows writes the number of a level.
+    static final Name LEVEL = Objects.requireNonNull(NAMES.get("level"));
 
     private LogNames() {}
 
@@ -190,8 +201,15 @@ final class LogNames {
             }
         }
         String result = new String(plain, 0, count, ISO_8859_1);
-        if (name[from] == 'P' && PRIORITY.equals(new String(name, from, length, ISO_8859_1))) {
-            return PRIORITY;
+        String exact = switch (result) {
+            case "priority" -> PRIORITY;
+            case "timecreated" -> TIME_CREATED;
+            case "eventid" -> EVENT_ID;
+            case "providername" -> PROVIDER_NAME;
+            default -> "";
+        };
+        if (!exact.isEmpty() && name[from] < 'a' && exact.equals(new String(name, from, length, ISO_8859_1))) {
+            return exact;
         }
         return object.isEmpty() ? result : object + result;
     }
@@ -209,6 +227,16 @@ final class LogNames {
     /// The members by which events in an array of this name are recognised; empty if the name is not that of events.
     static Set<String> marksOfEvents(String plain) {
         return EVENTS.getOrDefault(plain, Set.of());
+    }
+
+    /// Whether a line with such a member is an event of Windows.
+    static boolean isOfWindows(String plain) {
+        return plain.equals(TIME_CREATED) || plain.equals(EVENT_ID) || plain.equals(PROVIDER_NAME);
+    }
+
+    /// Whether a line with such a member is an entry of journald.
+    static boolean isOfJournal(String plain) {
+        return plain.equals("__cursor") || plain.equals("__realtimetimestamp");
     }
 
     /// Whether a line with such a member has syslog's levels.

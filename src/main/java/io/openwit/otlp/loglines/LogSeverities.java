@@ -55,6 +55,8 @@ public final class LogSeverities {
         OTEL,
         /// 0 (emergency) to 7 (debug).
         SYSLOG,
+        /// The levels of Windows events: 1 (critical) to 5 (verbose). Windows shows 0 as information.
+        WINDOWS,
         /// The levels of Python's `logging`: 10 (debug) to 50 (critical).
         PYTHON,
         /// The size tells the logger: 10 to 60 in steps of 10 are the levels of pino and bunyan, 100 to 600 of Monolog,
@@ -63,6 +65,7 @@ public final class LogSeverities {
     }
 
     private static final int[] SYSLOG = {23, 22, 21, 17, 13, 10, 9, 5};
+    private static final int[] WINDOWS = {9, 21, 17, 13, 9, 5};
     private static final int[] PYTHON = {1, 5, 9, 13, 17, 21};
     private static final int[] PINO = {0, 1, 5, 9, 13, 17, 21};
     private static final Map<Integer, Integer> LARGE = Map.ofEntries(
@@ -132,6 +135,7 @@ public final class LogSeverities {
         return switch (scale) {
             case OTEL -> level >= 0 && level <= MAX ? level : UNKNOWN;
             case SYSLOG -> level >= 0 && level < SYSLOG.length ? SYSLOG[level] : UNKNOWN;
+            case WINDOWS -> level >= 0 && level < WINDOWS.length ? WINDOWS[level] : UNKNOWN;
             case PYTHON -> ofTens(level, PYTHON);
             case ANY -> {
                 boolean otel = level <= MAX && (level % 10 != 0 || level == 0);

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 /// | date and time | `2026-01-31T14:05:06.123Z`, `2026/01/31 14:05:06,123 +0100` |
 /// | date with the name of the month | `31/Jan/2026:14:05:06 +0000`, `Sat Jan 31 14:05:06 CET 2026` |
 /// | number since 1970, also as a string | `1769868306.123` (s), `1769868306123` (ms), and µs and ns |
+/// | .NET's JSON, as PowerShell 5 writes it | `/Date(1769868306123)/` |
 /// | object | `{"seconds":1769868306,"nanos":5}`, `{"$date":"2026-01-31T14:05:06Z"}` |
 ///
 /// A time without a zone is in UTC.
@@ -55,6 +56,9 @@ final class LogTimes {
     /// The forms of C, Java and JavaScript, with the year at the end or before the clock.
     private static final Pattern MONTH_FIRST = Pattern.compile(
             "^(?:[A-Za-z]{3} )?([A-Za-z]{3}) +(\\d\\d?) (?:(\\d{4}) (\\d\\d:.*)|(\\d\\d:.*) (\\d{4}))");
+
+    /// Milliseconds since 1970 in UTC. The offset only tells the writer's zone.
+    private static final Pattern DOT_NET = Pattern.compile("/Date\\((\\d+)(?:[+-]\\d{4})?\\)/");
 
     /// Abbreviations that Java does not know as zones, but that Postgres and Java write. Those with several common
     /// meanings are left out: CST, IST.
@@ -179,7 +183,7 @@ final class LogTimes {
             int month = MONTHS.indexOf(matcher.group("month").toLowerCase(Locale.ROOT));
             return month % 3 == 0 ? nanos(matcher, month / 3 + 1) : NONE;
         }
-        return ofNumber(text);
+        return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
     }
 
     /// Reads the form that most loggers write, such as `2026-01-31T14:05:06.123Z`. A pattern would take a third of the

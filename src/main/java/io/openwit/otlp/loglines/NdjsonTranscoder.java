@@ -58,6 +58,9 @@ public final class NdjsonTranscoder {
     /// many lines that are all cut off.
     private long spareBytes;
 
+    /// Whether the last line has an array of objects, but no time, message or level: `{"logs":[{…}]}`.
+    private boolean isUnknownEnvelope;
+
     /// Sets the operator's rules for the next texts. No column takes a member that they drop or hash.
     public void rules(RowRules rules) {
         secrets.rules(rules);
@@ -80,9 +83,13 @@ public final class NdjsonTranscoder {
         lineEnd = endOfLine(at);
         lineNumber = 1;
         spareBytes = length;
+        isUnknownEnvelope = false;
         envelopes.open(text, length);
+        int found = 0;
+        boolean hasObjects = false;
         try {
-            while (findValue()) {
+            for (; findValue(); found++) {
+                hasObjects |= text[at] == '{';
                 String problem = text[at] == '{' ? object(out) : criLine(out);
                 if (!problem.isEmpty()) {
                     reject(problem, result);
@@ -90,6 +97,11 @@ public final class NdjsonTranscoder {
             }
             criLines.finish(out);
             records.close(out);
+            if (!hasObjects && result.rejected() > 0) {
+                result.advise("send plain text as text/plain");
+            } else if (found == 1 && isUnknownEnvelope) {
+                result.advise("the object was stored as one row: send the objects of its array as lines");
+            }
         } finally {
             release();
         }
@@ -167,7 +179,7 @@ public final class NdjsonTranscoder {
             switch (text[at]) {
                 // Files that were joined have a byte order mark in the middle.
                 case '\n' -> moveTo(TextStart.behindMark(text, at + 1, end));
-                case ' ', '\t', '\r', ',', ']' -> at++;
+                case 0, ' ', '\t', '\r', ',', ']' -> at++;
                 case '[' -> {
                     if (!beginsObjects()) {
                         return true;
@@ -257,6 +269,7 @@ public final class NdjsonTranscoder {
         int behind = json.position();
         if (problem.isEmpty()) {
             line.unwrap(true);
+            isUnknownEnvelope = line.looksLikeEnvelope();
             records.append(line, out);
             moveTo(behind);
         } else {
@@ -281,7 +294,7 @@ public final class NdjsonTranscoder {
     /// Whether an object may end here: at the end of the line, or before the next object or element.
     private boolean isEnd(int behind) {
         int i = behind;
-        while (i < end && (text[i] == ' ' || text[i] == '\t' || text[i] == '\r')) {
+        while (i < end && (text[i] == ' ' || text[i] == '\t' || text[i] == '\r' || text[i] == 0)) {
             i++;
         }
         return i == end || text[i] == '\n' || text[i] == ',' || text[i] == ']' || text[i] == '{';

@@ -3,7 +3,8 @@ package io.openwit.otlp.loglines;
 import io.openwit.otlp.wire.ByteSink;
 import io.openwit.otlp.wire.MalformedRequestException;
 
-/// Converts plain text to an OTLP request of log records. Each line that is not blank is the body of a record.
+/// Converts plain text to an OTLP request of log records. Each line that is not blank is the body of a record,
+/// without the NULs at its start.
 final class TextTranscoder {
     /// Protobuf tags of an AnyValue's string and of the messages around it.
     private static final int STRING = 10;
@@ -22,13 +23,18 @@ final class TextTranscoder {
         out.putTag(SCOPE_LOGS);
         int scope = out.openMessage();
         for (int from = start; from < end;) {
+            while (from < end && text[from] == 0) {
+                from++;
+            }
             int to = from;
-            boolean blank = true;
-            while (to < end && text[to] != '\n') {
-                blank &= text[to] == ' ' || text[to] == '\t' || text[to] == '\r';
+            while (to < end && (text[to] == ' ' || text[to] == '\t' || text[to] == '\r')) {
                 to++;
             }
-            if (!blank) {
+            int content = to;
+            while (to < end && text[to] != '\n') {
+                to++;
+            }
+            if (to > content) {
                 record(text, from, text[to - 1] == '\r' ? to - 1 : to, out);
             }
             from = to + 1;

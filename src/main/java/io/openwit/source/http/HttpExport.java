@@ -1,5 +1,7 @@
 package io.openwit.source.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.netty.buffer.ByteBuf;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
@@ -10,6 +12,7 @@ import io.openwit.source.BodyReader;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.source.LargeBodyException;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -24,6 +27,7 @@ final class HttpExport {
     private final HttpExchange exchange;
     private final ExportRequest request;
     private final BodyReader.Packing packing;
+    private final Charset charset;
     private final boolean isDryRun;
     private final boolean json;
 
@@ -43,11 +47,18 @@ final class HttpExport {
             Consumer<ExportRequest> leave) {}
 
     /// @param request with an empty body
-    HttpExport(Door door, HttpExchange exchange, ExportRequest request, BodyReader.Packing packing, boolean isDryRun) {
+    HttpExport(
+            Door door,
+            HttpExchange exchange,
+            ExportRequest request,
+            BodyReader.Packing packing,
+            Charset charset,
+            boolean isDryRun) {
         this.door = door;
         this.exchange = exchange;
         this.request = request;
         this.packing = packing;
+        this.charset = charset;
         this.isDryRun = isDryRun;
         json = request.encoding() != Encoding.PROTOBUF;
     }
@@ -71,7 +82,7 @@ final class HttpExport {
         isReceiving = false;
         try {
             boolean isPlain = door.bodies.decompressQuickly(packing, request.body());
-            if (isPlain && !isDryRun) {
+            if (isPlain && !isDryRun && charset.equals(UTF_8) && !BodyReader.isPacked(request.body())) {
                 submit();
             } else {
                 door.virtualThreads.execute(() -> backToLoop(workSlowly(isPlain)));
@@ -87,10 +98,14 @@ final class HttpExport {
             if (!isPlain) {
                 door.bodies.decompress(packing, request.body());
             }
+            door.bodies.unpack(request.body());
+            if (!charset.equals(UTF_8)) {
+                DeclaredCharset.toUtf8(charset, request.body(), door.bodies);
+            }
             if (!isDryRun) {
                 return this::submit;
             }
-            HttpAnswer shown = door.dryRuns.answer(withBody());
+            HttpAnswer shown = door.dryRuns.answer(request);
             return () -> finish(shown);
         } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
             return () -> finish(refusal(e));
@@ -101,7 +116,7 @@ final class HttpExport {
     private void submit() {
         PendingAnswer submitted;
         try {
-            submitted = door.gateway.submit(withBody());
+            submitted = door.gateway.submit(request);
         } catch (RuntimeException | Error e) {
             finish(refusal(e));
             return;
@@ -112,11 +127,6 @@ final class HttpExport {
         }
         submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(
                 () -> finish(mistake == null ? HttpAnswer.of(outcome, request.signal(), json) : refusal(mistake))));
-    }
-
-    /// A request looks at its body when it is made, to recognise lines of JSON.
-    private ExportRequest withBody() {
-        return request.in(request.encoding());
     }
 
     /// Any thread may call this. Netty wakes a sleeping loop once, however many steps come.

@@ -5,6 +5,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.EXPECTATION_FAILED;
 import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
 import static io.netty.handler.codec.http.HttpResponseStatus.METHOD_NOT_ALLOWED;
 import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -24,8 +25,8 @@ import io.openwit.otlp.answer.RpcStatus;
 import io.openwit.otlp.answer.RpcStatus.Code;
 import io.openwit.source.BodyReader;
 import io.openwit.telemetry.Telemetry;
+import java.nio.charset.Charset;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -40,10 +41,6 @@ final class HttpExportHandler {
 
     private static final AsciiString IDEMPOTENCY_KEY = AsciiString.cached("idempotency-key");
     private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
-
-    /// How the `User-Agent` of log shippers begins that may post a single log line as `application/json`: Fluent Bit
-    /// with the format `gelf`, and Logstash, whose HTTP client is Manticore. OTLP requests of theirs are read, too.
-    private static final List<String> LOG_SHIPPERS = List.of("Fluent-Bit", "Manticore");
 
     private final HttpConfig config;
     private final Gateway gateway;
@@ -194,7 +191,12 @@ final class HttpExportHandler {
         if (head.length() > config.maxPayloadBytes()) {
             return refusals.of(caller).bodyTooLarge(config.maxPayloadBytes(), json);
         }
-        Encoding meant = meant(head, signal, encoding);
+        Charset charset;
+        try {
+            charset = encoding == Encoding.PROTOBUF ? UTF_8 : head.charset();
+        } catch (IllegalArgumentException e) {
+            return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
+        }
         RequestBody body = gateway.newBody(caller.tenant(), SOURCE);
         try {
             body.expect(Math.max(0, head.length()));
@@ -203,19 +205,10 @@ final class HttpExportHandler {
             throw e;
         }
         shares.take(caller.tenant(), 1);
-        ExportRequest request = new ExportRequest(caller, signal, meant, body, head.header(IDEMPOTENCY_KEY), SOURCE)
+        ExportRequest request = new ExportRequest(caller, signal, encoding, body, head.header(IDEMPOTENCY_KEY), SOURCE)
                 .traced(exchange.trace());
-        exchange.admit(new HttpExport(door, exchange, request, packing, HttpDryRuns.isAsked(head)));
+        exchange.admit(new HttpExport(door, exchange, request, packing, charset, HttpDryRuns.isAsked(head)));
         return null;
-    }
-
-    /// The encoding that the client means. It differs from the content type if a log shipper posts a log line as JSON.
-    private static Encoding meant(RequestHead head, Signal signal, Encoding encoding) {
-        if (encoding != Encoding.JSON || signal != Signal.LOGS) {
-            return encoding;
-        }
-        String agent = head.header(HttpHeaderNames.USER_AGENT);
-        return agent != null && LOG_SHIPPERS.stream().anyMatch(agent::startsWith) ? Encoding.NDJSON : encoding;
     }
 
     /// Takes back what an admitted request holds.

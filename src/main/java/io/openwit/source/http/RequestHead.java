@@ -1,11 +1,16 @@
 package io.openwit.source.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.openwit.connection.LargeHeaders;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The method, target and headers of a request, in HTTP/1 or HTTP/2.
@@ -15,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 record RequestHead(String method, String target, HttpHeaders headers, long length) {
     /// Most bytes of the request line and the headers together.
     static final int MAX_BYTES = LargeHeaders.MAX_BYTES;
+
+    private static final String USUAL_CHARSET = "charset=utf-8";
+    private static final Pattern CHARSET = Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([^;,\"']+)");
 
     /// The first header with this name; null if there is none.
     @Nullable
@@ -50,6 +58,21 @@ record RequestHead(String method, String target, HttpHeaders headers, long lengt
         }
         int parameters = header.indexOf(';');
         return (parameters < 0 ? header : header.substring(0, parameters)).strip().toLowerCase(Locale.ROOT);
+    }
+
+    /// The charset in `Content-Type`; UTF-8 if there is none.
+    ///
+    /// @throws IllegalArgumentException the charset is unknown; the message is its name
+    Charset charset() {
+        String header = header(HttpHeaderNames.CONTENT_TYPE);
+        int usual = USUAL_CHARSET.length();
+        if (header == null
+                || header.indexOf(';') < 0
+                || header.regionMatches(true, header.length() - usual, USUAL_CHARSET, 0, usual)) {
+            return UTF_8;
+        }
+        Matcher parameter = CHARSET.matcher(header);
+        return parameter.find() ? Charset.forName(parameter.group(1).strip()) : UTF_8;
     }
 
     /// Whether the client waits for `100 Continue` before it sends the body.

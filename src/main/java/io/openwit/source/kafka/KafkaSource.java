@@ -14,6 +14,7 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Stepper;
 import io.openwit.model.TenantId;
+import io.openwit.source.BodyReader;
 import io.openwit.telemetry.LoopTimes.State;
 import io.openwit.telemetry.Telemetry;
 import java.nio.ByteBuffer;
@@ -276,6 +277,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         try {
             body.expect(value.remaining());
             body.write(value);
+            BodyReader.unpackValue(body);
             return body;
         } catch (BodyRefusedException | RuntimeException | Error e) {
             body.close();

@@ -67,7 +67,7 @@ class InputLetterServiceTest {
 
     @Test
     void aRecordThatStillHasNoRowsStaysALetter() throws Exception {
-        keep(0, "not an OTLP request", "{\"level\":\"info\",\"message\":\"x\"}");
+        keep(0, "not an OTLP request", "{\"resourceSpans\":[{}]}");
         keep(1, "not an OTLP request", "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{}]}]}]}");
 
         Redriven redriven = service.redrive(List.of(), Viewer.EVERYTHING);

@@ -3,6 +3,7 @@ package io.openwit.admin.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.luben.zstd.Zstd;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.deadletter.InputLetter;
 import io.openwit.model.Batch;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 /// Sends whole Kafka records to a gateway, as their topic's rule makes requests of them.
 class InputRedriveTest {
     private static final long MILLIS = DoorFixture.TIME / 1_000_000 - 3_600_000;
+    private static final byte[] LINE = "{\"msg\":\"m\"}".getBytes(UTF_8);
 
     private final DoorFixture door = new DoorFixture();
     private final InputRedrive redrive = new InputRedrive(
@@ -54,8 +56,17 @@ class InputRedriveTest {
         assertThat(row(send(MILLIS, "ndjson_redacted"))).containsEntry("tenant", "acme").containsEntry("body", "m");
     }
 
+    @Test
+    void aCompressedRecordIsUnpacked() throws Exception {
+        assertThat(row(send(MILLIS, null, Zstd.compress(LINE)))).containsEntry("body", "m");
+    }
+
     private Batch send(long recordMillis, @Nullable String encoding) {
-        var payload = new InputLetter.Payload(encoding, null, List.of(), "{\"msg\":\"m\"}".getBytes(UTF_8));
+        return send(recordMillis, encoding, LINE);
+    }
+
+    private Batch send(long recordMillis, @Nullable String encoding, byte[] value) {
+        var payload = new InputLetter.Payload(encoding, null, List.of(), value);
         SourceRange place = new SourceRange("lines", 0, 4, 4);
         door.batches.clear();
         redrive.through(door.gateway);

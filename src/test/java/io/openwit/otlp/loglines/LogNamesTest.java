@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class LogNamesTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z_]+)`[^|]*\\| (`[^|]+) \\|$");
-    private static final Pattern NAME = Pattern.compile("`([^`]+)`");
+    private static final Pattern NAME = Pattern.compile("`\"?([^`\"]+)\"?`");
 
     /// The rows of the table in the document, by their first column.
     private static final Map<String, Field> FIELDS = Map.of(

@@ -98,6 +98,11 @@ class LoggerFormatsTest {
                     syslog-ng         | warning | 13 | HOST    | {"PRIORITY":"warning","MESSAGE":"disk is full","ISODATE":"2026-03-04T05:06:07.042+00:00","HOST":"h"}
                     rsyslog, all properties | warning | 13 | programname | {"timereported":"2026-03-04T05:06:07.042+00:00","syslogseverity-text":"warning","msg":"disk is full","programname":"p"}
                     Boost.Log         | warning | 13 |         | {"severity_level":"warning","timestamp":"2026-03-04T05:06:07.042Z","text":"disk is full"}
+                    PowerShell 5      | Error | 17 | Id,Level  | {"Id":7000,"Level":2,"TimeCreated":"\\/Date(1772600767042)\\/","LevelDisplayName":"Error","Message":"disk is full"}
+                    PowerShell 7      | Verbose | 5 | Level    | {"LevelDisplayName":"Verbose","Level":5,"TimeCreated":"2026-03-04T06:06:07.0420000+01:00","Message":"disk is full"}
+                    Windows, German   | Warnung | 13 | Level   | {"Level":3,"TimeCreated":"/Date(1772600767042+0100)/","LevelDisplayName":"Warnung","Message":"disk is full"}
+                    Windows, no name  | 4    | 9  | LevelDisplayName | {"Level":4,"TimeCreated":"/Date(1772600767042)/","LevelDisplayName":null,"Message":"disk is full"}
+                    winevtlog         | 1    | 21 | date,EventID | {"date":1772600999.5,"EventID":41,"Level":1,"TimeCreated":"2026-03-04 06:06:07.042 +0100","Message":"disk is full"}
                     OTLP's names      | Oops | 17 | | {"time_unix_nano":"1772600767042000000","severity_text":"Oops","severity_number":17,"body":"disk is full"}
                     """)
     void timeLevelAndMessageAreReadAsTheLoggerMeansThem(
@@ -126,6 +131,34 @@ class LoggerFormatsTest {
         assertThat(record.getBody().getStringValue()).isEqualTo("disk is full");
         assertThat(record.getSeverityNumberValue()).isZero();
         assertThat(attributes(record)).containsExactly("stream");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 9", "1, 21", "2, 17", "3, 13", "4, 9", "5, 5"})
+    void onlyAnEventOfWindowsHasItsLevels(int level, int severity) throws Exception {
+        for (String mark : List.of("ProviderName", "EventID")) {
+            LogRecord event = record("{\"Level\":%d,\"%s\":\"7\"}".formatted(level, mark));
+            assertThat(event.getSeverityNumberValue()).isEqualTo(severity);
+            assertThat(event.getSeverityText()).isEqualTo(Integer.toString(level));
+        }
+        LogRecord other = record("{\"level\":%d,\"event_id\":7,\"providerName\":\"bank\"}".formatted(level));
+        assertThat(other.getSeverityNumberValue()).isEqualTo(level);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"__CURSOR", "__REALTIME_TIMESTAMP"})
+    void theBytesOfJournaldAreText(String mark) throws Exception {
+        LogRecord record = record("""
+                {"MESSAGE":[27, 91, 109, 195, 188],"A":[97,9],"B":["x",[121,13]],"C":[1,256],"D":[],"E":[1.5],"%s":"s"}
+                """.formatted(mark));
+
+        assertThat(record.getBody().getStringValue()).isEqualTo("\033[mü");
+        assertThat(record.getAttributes(0).getValue().getStringValue()).isEqualTo("a\t");
+        assertThat(record.getAttributes(1).getValue().getArrayValue().getValuesList())
+                .extracting(value -> value.getStringValue())
+                .containsExactly("x", "y\r");
+        assertThat(record.getAttributesList().subList(2, 5)).allMatch(other -> other.getValue().hasArrayValue());
+        assertThat(record("{\"MESSAGE\":[104,105]}").getBody().hasArrayValue()).isTrue();
     }
 
     /// They have neither a level nor a message.

@@ -139,7 +139,7 @@ class WrappedLinesTest {
                 "2026-03-01T10:00:02Z|17|inner|" + shared + " id=2",
                 "-|0|after|");
         byte[] single = envelope.replace('\'', '"').getBytes(UTF_8);
-        assertThat(TextStart.isLines(single, 0, single.length)).isTrue();
+        assertThat(TextStart.content(single, 0, single.length)).isEqualTo(TextStart.Content.ONE_LINE);
     }
 
     @Test

@@ -252,15 +252,13 @@ class OtlpHttpServerTest {
     }
 
     @Test
-    void onlyALogShipperMayPostASinglePlainObjectAsJson() throws Exception {
+    void anyClientMayPostASinglePlainObjectAsJson() throws Exception {
         byte[] line = "{\"version\":\"1.1\",\"short_message\":\"one\"}".getBytes(UTF_8);
 
         assertThat(post(Signal.LOGS, JSON, line).statusCode()).isEqualTo(200);
-        assertThat(behind.rows()).isZero();
-
         assertThat(post(Signal.LOGS, JSON, line, "User-Agent", "Fluent-Bit").statusCode()).isEqualTo(200);
         assertThat(post(Signal.LOGS, JSON, line, "User-Agent", "Manticore 0.9.2").statusCode()).isEqualTo(200);
-        assertThat(behind.rows()).isEqualTo(2);
+        assertThat(behind.rows()).isEqualTo(3);
     }
 
     @ParameterizedTest
@@ -426,14 +424,14 @@ class OtlpHttpServerTest {
     @Test
     void aRequestOfWhichNothingIsUnderstoodIsToldSoAndCounted() throws Exception {
         HttpResponse<byte[]> plain =
-                post(Signal.LOGS, JSON, "{\"level\":\"warn\",\"msg\":\"disk is full\",\"n\":3}".getBytes(UTF_8));
+                post(Signal.TRACES, JSON, "{\"level\":\"warn\",\"msg\":\"disk is full\",\"n\":3}".getBytes(UTF_8));
         HttpResponse<byte[]> otherPath = post(Signal.METRICS, JSON, """
                 {"resourceSpans":[{"scopeSpans":[{"spans":[{"name":"x"}]}]}]}""".getBytes(UTF_8));
         HttpResponse<byte[]> protobuf = post(Signal.TRACES, PROTOBUF, DoorFixture.request(Signal.LOGS, 3));
 
         assertThat(List.of(plain.statusCode(), otherPath.statusCode(), protobuf.statusCode())).containsOnly(200);
-        assertThat(new String(plain.body(), UTF_8)).isEqualTo("{\"partialSuccess\":{\"rejectedLogRecords\":\"0\","
-                + "\"errorMessage\":\"no rows were found in this request of logs; fields that were not understood:"
+        assertThat(new String(plain.body(), UTF_8)).isEqualTo("{\"partialSuccess\":{\"rejectedSpans\":\"0\","
+                + "\"errorMessage\":\"no rows were found in this request of traces; fields that were not understood:"
                 + " level, msg, n\"}}");
         assertThat(new String(otherPath.body(), UTF_8)).contains("\"rejectedDataPoints\":\"0\"")
                 .contains("resourceSpans");
@@ -441,9 +439,9 @@ class OtlpHttpServerTest {
         assertThat(partial.getRejectedSpans()).isZero();
         assertThat(partial.getErrorMessage()).contains("because it contains logs");
         assertThat(behind.rows()).isZero();
-        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "logs", "http").get())
-                .isEqualTo(1);
         assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "traces", "http").get())
+                .isEqualTo(2);
+        assertThat(behind.telemetry.metrics().requestsNotUnderstood.labelValues("acme", "metrics", "http").get())
                 .isEqualTo(1);
     }
 

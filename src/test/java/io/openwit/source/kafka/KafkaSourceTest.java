@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.github.luben.zstd.Zstd;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -36,6 +37,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
@@ -399,7 +401,7 @@ abstract class KafkaSourceTest {
     void aRecordOfAnotherFormatThatHasNoRowsBecomesADeadLetter() throws Exception {
         format = PayloadFormat.OTLP_JSON;
         assertLostToOthers(List.of(
-                "{\"level\":\"info\",\"message\":\"x\"}".getBytes(UTF_8),
+                "{\"ResourceLogs\":[{}]}".getBytes(UTF_8),
                 "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"x\"}]}]}]}".getBytes(UTF_8),
                 "{\"resourceLogs\":[{\"instrumentationLibraryLogs\":[{\"logRecords\":[{}]}]}]}".getBytes(UTF_8)));
     }
@@ -598,6 +600,21 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         assertThat(door.rows()).isEqualTo(2);
+    }
+
+    @Test
+    void aCompressedValueIsUnpackedOrBecomesADeadLetter() throws Exception {
+        byte[] packed = Zstd.compress(DoorFixture.request(Signal.LOGS, 2));
+        byte[] bomb = Zstd.compress(new byte[DoorFixture.MAX_REQUEST_BYTES + 1]);
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of(bomb, Arrays.copyOf(packed, packed.length - 1), packed));
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) == 3);
+        assertThat(door.rows()).isEqualTo(2);
+        assertThat(letters()).satisfiesExactlyInAnyOrder(
+                letter -> assertThat(letter.reason()).contains("larger than"),
+                letter -> assertThat(letter.reason()).contains("not valid zstd"));
     }
 
     @Test
