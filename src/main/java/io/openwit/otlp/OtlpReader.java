@@ -100,6 +100,12 @@ public final class OtlpReader {
         row.hashedValues.hashes.keepHashes(kept);
     }
 
+    /// Sets [io.openwit.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after the
+    /// jump.
+    public void clockJump(long nanos) {
+        row.clockJump(nanos);
+    }
+
     /// Sets the time for log records that have none, unless it is out of range. It is no part of their fingerprints.
     ///
     /// @param nanos since 1970; 0, the default, leaves them without a time

@@ -51,6 +51,7 @@ final class RowState {
     static final long YEAR_ONE = -6_795_364_578_871_345_152L;
 
     long arrivalNanos;
+    private long jumpNanos;
     final ArrayLimits arrayLimits = new ArrayLimits();
     private boolean timesJudged = true;
 
@@ -112,13 +113,19 @@ final class RowState {
         }
     }
 
+    void clockJump(long nanos) {
+        jumpNanos = nanos;
+    }
+
     /// Begins a request.
     void arrival(long nanos) {
         arrivalNanos = nanos;
-        earliest = timesJudged ? Math.max(0, nanos - limits.maxPastNanos()) : 0;
-        long latest = timesJudged ? nanos + limits.maxFutureNanos() : Long.MAX_VALUE;
+        long early = nanos - Math.max(0, jumpNanos);
+        long late = nanos - Math.min(0, jumpNanos);
+        earliest = timesJudged ? Math.max(0, early - limits.maxPastNanos()) : 0;
+        long latest = timesJudged ? late + limits.maxFutureNanos() : Long.MAX_VALUE;
         span = (latest < nanos ? Long.MAX_VALUE : latest) - earliest;
-        oldestKept = timesJudged ? limits.oldestKept(tenant, nanos) : 0;
+        oldestKept = timesJudged ? limits.oldestKept(tenant, early) : 0;
     }
 
     void beginRow() {
