@@ -180,6 +180,9 @@ final class WriteLoop implements Stepper {
             return;
         }
         long began = clocks.monotonicNanos();
+        if (wal.clock().suspect()) {
+            group.batches().forEach(pending -> wal.clock().witness(pending.batch().header().maxTime()));
+        }
         WalClock.Stamp stamp = wal.stamp();
         Judge.Mark before = judge.mark();
         group.judge(judge, stamp);

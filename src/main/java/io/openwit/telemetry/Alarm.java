@@ -101,8 +101,8 @@ public enum Alarm {
             "clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
                     + " refused for its age while the alarm stands.",
-            "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock. Otherwise"
-                    + " act as for `clock-jumped`."),
+            "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock, and"
+                    + " without batches that seem more than a day old. Otherwise act as for `clock-jumped`."),
     CONFIG_FILE(
             "config-file", WARNING,
             "The configuration file has changed and has a mistake. The previous rules for rows stay in force.",

@@ -72,7 +72,7 @@ public final class WalClock {
                     Alarm.CLOCK_SUSPECT,
                     "the clock is more than a day from the last arrival in the WAL (clock " + wall + " ns, arrival "
                             + last.arrivalNanos()
-                            + " ns); nothing is deleted or refused because of its age for ten minutes"
+                            + " ns); nothing is deleted or refused because of its age until it is trusted"
                             + HOW_TO_CONFIRM);
         }
     }
@@ -102,6 +102,16 @@ public final class WalClock {
         }
         lastAge = Math.max(lastAge, ageAtOpening + (monotonic - openedNanos));
         return new Stamp(lastArrival, lastAge);
+    }
+
+    /// Takes the time of a batch's newest row as evidence. While rows arrive that seem more than a day old, a suspect
+    /// clock is probably ahead, and is not trusted.
+    ///
+    /// @param rowNanos since 1970; `Long.MIN_VALUE` if no row has a time
+    public void witness(long rowNanos) {
+        if (rowNanos != Long.MIN_VALUE && rowNanos < clocks.wallNanos() - DAY_NANOS) {
+            trustSinceNanos = clocks.monotonicNanos();
+        }
     }
 
     private void watchJumps(boolean away, long wall, long steady) {

@@ -87,6 +87,26 @@ class WalClockTest {
     }
 
     @Test
+    void aSuspectClockIsNotTrustedWhileTheRowsContradictIt() {
+        long rightTime = clocks.wallNanos();
+        clocks.jump(40 * WalClock.DAY_NANOS);
+        WalClock clock = after(new WalClock.Stamp(rightTime, 0));
+
+        for (int hours = 1; hours <= 3; hours++) {
+            clocks.passSeconds(3_600);
+            clock.witness(rightTime + hours * 3_600 * SECOND);
+            clock.next();
+        }
+        assertThat(clock.suspect()).isTrue();
+
+        clocks.passSeconds(601);
+        clock.witness(clocks.wallNanos() - 5 * SECOND);
+        clock.witness(Long.MIN_VALUE);
+        clock.next();
+        assertThat(clock.suspect()).isFalse();
+    }
+
+    @Test
     void aWallFarFromTheLastArrivalIsSuspectForTenMinutes() {
         WalClock clock = after(new WalClock.Stamp(clocks.wallNanos() - 2 * WalClock.DAY_NANOS, 0));
         assertThat(clock.suspect()).isTrue();
