@@ -5,7 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.Destination;
 import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Resender;
+import io.openwit.handoff.OutputResender;
+import io.openwit.handoff.OutputResender.RowResults;
 import io.openwit.handoff.StorageDebt;
 import io.openwit.handoff.flight.FlightResender;
 import io.openwit.handoff.select.Selection;
@@ -19,6 +20,7 @@ import io.openwit.walcopy.CopyTarget;
 import io.openwit.walcopy.LostCopy;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +34,7 @@ final class CopyReplaying implements LostCopy.Listener {
 
     private final String source;
     private final LostCopy copy;
+    private final CommandLine command;
     private final PrintWriter out;
     private final PrintWriter err;
     private final SystemClocks clocks = new SystemClocks();
@@ -39,6 +42,7 @@ final class CopyReplaying implements LostCopy.Listener {
 
     CopyReplaying(ObjectStore store, String source, CommandLine command) throws CommandException {
         this.source = source;
+        this.command = command;
         out = command.getOut();
         err = command.getErr();
         try {
@@ -91,13 +95,20 @@ final class CopyReplaying implements LostCopy.Listener {
             out.println("sending to output " + output.name() + " (" + output.address()
                     + "), which stores the rows again if the replay is repeated or the node starts again");
         }
-        CopyTarget target = target(output.selection(), () -> connect(output), answered);
+        // Each start has a connection of its own.
+        List<OutputResender> connections = new ArrayList<>();
+        CopyTarget target = target(output.selection(), () -> {
+            connections.add(connect(output));
+            return connections.getLast();
+        }, answered);
         boolean isComplete = replay(new LostCopy.Ways() {
             @Override
             public Optional<CopyTarget> toOutput(String name) {
                 return Optional.of(target).filter(_ -> name.equals(output.name()));
             }
         });
+        RowResults rows = connections.stream().map(OutputResender::results).reduce(RowResults.NONE, RowResults::plus);
+        OutputOptions.print(output.address(), rows, command);
         if (copy.hasEndpoints()) {
             err.println("also owed: storage; send its batches with `openwit wal replay " + source + " --endpoint …`");
         }
@@ -105,7 +116,7 @@ final class CopyReplaying implements LostCopy.Listener {
         return isComplete;
     }
 
-    private static Resender connect(OutputConfig output) throws IOException {
+    private static OutputResender connect(OutputConfig output) throws IOException {
         try {
             return OutputOptions.connect(output, Selection.ALL);
         } catch (CommandException e) {

@@ -119,10 +119,13 @@ final class DeadletterCommand extends CommandGroup {
         int run(AdminClient admin) throws CommandException, InterruptedException {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
             Map<String, @Nullable Object> result = admin.post(narrowed(PATH + "/redrive", '?'), chosen);
-            list(result, "reasons").forEach(line -> spec.commandLine().getErr().println(line));
+            List<?> reasons = list(result, "reasons");
+            reasons.forEach(line -> spec.commandLine().getErr().println(line));
             String counts = result.get("stored") + " stored, " + result.get("refused") + " refused";
             spec.commandLine().getOut().println(counts);
-            return Integer.valueOf(0).equals(result.get("refused")) ? ExitCode.DONE : ExitCode.FAILED;
+            // A `partial_success` leaves no letter, but a reason.
+            boolean isComplete = Integer.valueOf(0).equals(result.get("refused")) && reasons.isEmpty();
+            return isComplete ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 

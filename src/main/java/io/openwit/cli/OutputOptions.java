@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -130,12 +131,15 @@ final class OutputOptions {
 
     /// Prints what has become of the rows.
     static void print(OutputResender connection, CommandSpec command) {
-        OutputResender.RowResults rows = connection.results();
+        print(connection.endpoint(), connection.results(), command.commandLine());
+    }
+
+    static void print(String endpoint, OutputResender.RowResults rows, CommandLine command) {
         if (rows.rejected() > 0) {
-            command.commandLine().getErr().println("rejected: " + connection.endpoint() + " has rejected "
+            command.getErr().println("rejected: " + endpoint + " has rejected "
                     + rows.rejected() + " rows without naming them: " + rows.rejection());
         }
-        command.commandLine().getOut().println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, "
+        command.getOut().println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, "
                 + rows.rejected() + " rejected in a partial success");
     }
 }

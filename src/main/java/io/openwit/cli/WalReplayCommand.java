@@ -55,6 +55,9 @@ import picocli.CommandLine.Option;
                     + " file:///PATH/NODE. That node may be running."
         })
 final class WalReplayCommand extends WalCommand.Reading {
+    /// Stands for storage among the names of outputs, none of which is empty.
+    private static final String STORAGE = "";
+
     @Option(
             names = "--endpoint",
             defaultValue = "grpc://127.0.0.1:9401",
@@ -155,18 +158,19 @@ final class WalReplayCommand extends WalCommand.Reading {
         }
         LostRecipients recipients = new LostRecipients(disk, wal);
         List<String> owed = recipients.owedOutputs();
+        Set<String> withLetters = nameLetters(wal, recipients);
         boolean isComplete;
         if (output.isPresent()) {
-            isComplete = toOutput(wal, recipients, output.get());
+            isComplete = toOutput(wal, recipients, output.get()) && !withLetters.contains(output.get().name());
             if (recipients.isStorageOwed()) {
                 tell("also owed: storage; send its batches with `openwit wal replay " + directory() + " --endpoint …`");
             }
         } else if (recipients.hasOnlyOutputs()) {
             spec.commandLine().getOut().println(
                     "nothing is sent: the node ran with handoff.enabled: false, and owes storage nothing");
-            isComplete = owed.isEmpty();
+            isComplete = owed.isEmpty() && withLetters.isEmpty();
         } else {
-            isComplete = toStorage(wal, configs);
+            isComplete = toStorage(wal, configs) && !withLetters.contains(STORAGE);
         }
         owed.stream()
                 .filter(name -> !output.map(OutputConfig::name).equals(Optional.of(name)))
@@ -208,8 +212,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             tell("not delivered: the output has skipped batches in " + gaps + " gaps: send them with `openwit archive"
                     + " restore DATA_DIR --output " + name + " --config FILE --gaps`");
         }
-        boolean hasLetters = hasRefusedBatches(files.letters(), "the output", "the same directory");
-        return counts.complete() && gaps == 0 && !hasLetters;
+        return counts.complete() && gaps == 0;
     }
 
     private void warnOfRepeats(LostRecipients recipients, OutputConfig output, OutputDirectory files) {
@@ -243,8 +246,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 before.remove();
             }
             printSum(counts, "; " + counts.rows() + " rows, " + counts.bytes() + " bytes");
-            Path letters = wal.directory().resolveSibling("deadletter");
-            return counts.complete() && !hasRefusedBatches(letters, "storage", "the deadletter directory");
+            return counts.complete();
         }
     }
 
@@ -271,7 +273,23 @@ final class WalReplayCommand extends WalCommand.Reading {
         return ProgressBar.open(spec.commandLine(), clocks, "replaying", Unit.BYTES);
     }
 
-    /// Reports the batches that were refused before the node was lost. They are no longer in the WAL.
+    /// Reports the batches that any recipient refused before the node was lost. They are no longer in the WAL.
+    ///
+    /// @return the names of the outputs that have some, and [#STORAGE]
+    private Set<String> nameLetters(WalVerifier wal, LostRecipients recipients) throws IOException {
+        Set<String> names = new HashSet<>();
+        if (hasRefusedBatches(wal.directory().resolveSibling("deadletter"), "storage", "the deadletter directory")) {
+            names.add(STORAGE);
+        }
+        for (String name : recipients.outputs()) {
+            if (hasRefusedBatches(recipients.directory(name).letters(), "the output", "the same directory")) {
+                names.add(name);
+            }
+        }
+        return names;
+    }
+
+    /// Reports the dead letters in one directory.
     ///
     /// @param place where another node expects the files
     private boolean hasRefusedBatches(Path letters, String recipient, String place) throws IOException {

@@ -41,7 +41,7 @@ public final class StartEpoch {
         boolean isPostgresShared = config.get(ConfigKeys.POSTGRES).isPresent();
         // The other members of a cluster remember epochs, and Postgres has the same ones if the nodes share it.
         boolean isClustered = GossipRules.listen(config).isPresent();
-        // The copy of the WAL knows epochs too, but its listing can be long, and a start does not wait for a bucket.
+        // The copy of the WAL knows epochs too, but it may be away, and a start does not wait long for a bucket.
         boolean hasCopy = config.get(ConfigKeys.WAL_COPY_URL).isPresent();
         if (ofPostgres.isEmpty() || isClustered && !isPostgresShared || hasCopy) {
             known = Math.max(known, ofClock(clocks));

@@ -24,7 +24,7 @@ public final class Backlog<D extends Delivery> {
     private final LetterWriter letters;
     private final Wakeup wakeup = new Wakeup();
 
-    /// Storage keeps no gaps. The WAL's own alarm tells of its damage.
+    /// Without a copy of the WAL, storage keeps no gaps. The WAL's own alarm tells of its damage.
     private Skipping.Recorder gaps = _ -> {};
 
     /// @param follower of the WAL, with rows; owned by this from now on
@@ -59,9 +59,13 @@ public final class Backlog<D extends Delivery> {
         return letters;
     }
 
-    /// Lets batches that are damaged in the WAL become a gap. The archive may have read them before.
+    /// Adds a recorder for the batches that are damaged in the WAL. The archive or the copy may have read them before.
     public void keepDamageIn(Skipping.Recorder recorder) {
-        gaps = recorder;
+        Skipping.Recorder others = gaps;
+        gaps = ranges -> {
+            recorder.record(ranges);
+            others.record(ranges);
+        };
     }
 
     /// Called before the follower's position is forced.

@@ -27,6 +27,9 @@ public final class BatchReader implements AutoCloseable {
     /// Damage before this position was noted already.
     private long notedTo;
 
+    /// The end of the last damage that was recorded.
+    private long recordedTo;
+
     private WalPosition readTo;
     private WalPosition cursor;
     private boolean caughtUp;
@@ -53,8 +56,14 @@ public final class BatchReader implements AutoCloseable {
     void recordDamage(Skipping.Recorder recorder) throws IOException {
         if (!damage.isEmpty()) {
             recorder.record(damage.stream().distinct().sorted(Comparator.comparingLong(WalRange::first)).toList());
+            damage.forEach(range -> recordedTo = Math.max(recordedTo, range.end()));
             damage.clear();
         }
+    }
+
+    /// Whether the follower has passed damage that a restart would find and record again.
+    boolean hasUnforcedDamage() {
+        return follower.durable().bytes() < recordedTo && follower.doneBytes() >= recordedTo;
     }
 
     /// The end of the last new batch.
@@ -85,9 +94,20 @@ public final class BatchReader implements AutoCloseable {
             caughtUp = true;
             return null;
         }
+        forgetDamageFrom(frame.firstPosition().bytes());
         cursor = frame.end();
         readTo = cursor;
         return frame;
+    }
+
+    /// A start copies the last group of the WAL, so the batches from the original of a copy on are not lost.
+    private void forgetDamageFrom(long original) {
+        if (!damage.isEmpty() && original >= readTo.bytes() && damage.getLast().holds(original)) {
+            long first = damage.removeLast().first();
+            if (first < original) {
+                damage.add(new WalRange(first, original));
+            }
+        }
     }
 
     /// Reads a batch again.
@@ -101,11 +121,9 @@ public final class BatchReader implements AutoCloseable {
             cursor = delivery.position;
         }
         Frame frame = follower.next();
-        if (frame == null) {
-            throw new IOException("the WAL ends before " + delivery.position + ", where " + delivery.id + " was read");
-        }
-        cursor = frame.end();
-        if (frame.id().equals(delivery.id)) {
+        // Without a frame, the damage reaches to the end of the WAL.
+        cursor = frame == null ? delivery.end() : frame.end();
+        if (frame != null && frame.id().equals(delivery.id)) {
             return frame;
         }
         damage.add(new WalRange(delivery.position.bytes(), delivery.end().bytes()));

@@ -98,6 +98,15 @@ public final class Handoff implements Stepper, AutoCloseable {
         sentBytes = storedBytes;
     }
 
+    public Follower follower() {
+        return follower;
+    }
+
+    /// As [Backlog#keepDamageIn]. Call this before the first step.
+    public void keepDamageIn(Skipping.Recorder recorder) {
+        backlog.keepDamageIn(recorder);
+    }
+
     /// The position up to which the recipient has answered everything, and that is forced; in bytes since the WAL
     /// began. Thread-safe.
     public long storedBytes() {
@@ -245,7 +254,8 @@ public final class Handoff implements Stepper, AutoCloseable {
     private void commit(long now) throws IOException {
         backlog.recordDamage();
         long uncommitted = window.done() - committed;
-        if (uncommitted == 0 || (uncommitted < BATCHES_PER_COMMIT && now - nextCommitNanos < 0)) {
+        boolean hasMoved = uncommitted > 0 || reader.hasUnforcedDamage();
+        if (!hasMoved || (uncommitted < BATCHES_PER_COMMIT && now - nextCommitNanos < 0)) {
             return;
         }
         nextCommitNanos = now + COMMIT_NANOS;

@@ -35,12 +35,20 @@ public final class Redrive {
             throws IOException, InterruptedException {
         List<BatchId> stored = new ArrayList<>();
         List<String> refused = new ArrayList<>();
-        delivery.listen(
-                id -> {
-                    letters.remove(id);
-                    stored.add(id);
-                },
-                refused::add);
+        delivery.listen(new Resender.AnswerListener() {
+            @Override
+            public void answered(BatchId id) throws IOException {
+                letters.remove(id);
+                stored.add(id);
+            }
+
+            /// The answer does not name the rejected rows, so a letter that stayed would repeat the others.
+            @Override
+            public void answeredInPart(BatchId id) throws IOException {
+                letters.remove(id);
+                refused.add("batch " + id + " was taken only in part, and its letter is removed");
+            }
+        }, refused::add);
         Map<BatchId, BatchLetter> sent = new HashMap<>();
         delivery.listenToParts((id, messages, taken) -> shrink(letters, requireNonNull(sent.get(id)), messages, taken));
         try {

@@ -30,9 +30,7 @@ public interface Resender extends AutoCloseable {
         void answered(BatchId id) throws IOException;
 
         /// Called in place of [#answered] if a `partial_success` has rejected rows that may belong to this batch.
-        default void answeredInPart(BatchId id) throws IOException {
-            answered(id);
-        }
+        void answeredInPart(BatchId id) throws IOException;
     }
 
     /// Is told of each batch of which the endpoint has taken some rows, but not all.

@@ -5,9 +5,12 @@ import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.disk.Disk;
 import io.openwit.handoff.Destination;
+import io.openwit.handoff.Handoff;
 import io.openwit.ingest.IngestNode;
 import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUrl;
+import io.openwit.output.OutputDirectory;
+import io.openwit.telemetry.Alarms;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
@@ -15,24 +18,40 @@ import io.openwit.walcopy.CopyFollower;
 import io.openwit.walcopy.CopyPlace;
 import io.openwit.walcopy.CopyRecipients;
 import io.openwit.walcopy.CopyRecovery;
+import io.openwit.walcopy.CopyRepair;
+import io.openwit.walcopy.CopyRepair.Skipper;
 import io.openwit.walcopy.CopySweeper;
 import io.openwit.walcopy.Grace;
 import io.openwit.walcopy.KeptStarts;
+import io.openwit.walcopy.RollCall;
+import io.openwit.walcopy.SkippedRanges;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 
-/// The copy of the WAL at `processing.wal.copy.url`, with its three threads.
+/// The copy of the WAL at `processing.wal.copy.url`, with its four threads.
 final class CopyComponent {
     private static final Logger LOG = Logger.getLogger(CopyComponent.class.getName());
     private static final String SWEEPER = "copy-sweeper";
     private static final String RECOVERY = "copy-recovery";
+    private static final String ROLL_CALL = "copy-roll-call";
+    private static final String SKIPPED = "skipped";
+
+    /// Limits how long a start waits for the epochs that the store knows.
+    private static final Duration EPOCH_LIMIT = Duration.ofSeconds(2);
 
     /// How long a stop waits for the last object, and for threads whose work the next start repeats.
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
@@ -45,12 +64,31 @@ final class CopyComponent {
     private final RecoveringNode recovering;
     private final CopyRecovery recovery;
     private final CopySweeper sweeper;
+    private final RollCall roll;
+    private final List<Skipper> skippers = new ArrayList<>();
     private boolean hasRecoveryEnded;
 
     /// What the copy needs from the rest of the process.
     ///
     /// @param oldestLanding as in [Grace]
     record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestLanding) {}
+
+    /// The highest epoch of the node that the store knows; 0 if it does not answer. It is ahead of the clock after a
+    /// start with a wrong one.
+    static long lastEpoch(Wiring wiring, Surroundings around) throws InterruptedException {
+        FutureTask<Long> ask = new FutureTask<>(() -> RollCall.lastEpoch(around.store, urlOf(wiring)));
+        wiring.virtualThreads().execute(ask);
+        try {
+            return ask.get(EPOCH_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            LOG.info("processing.wal.copy.url has not told the last epoch of this node, so the clock stands in for it");
+            return 0;
+        }
+    }
+
+    private static ObjectUrl urlOf(Wiring wiring) {
+        return wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow().resolve(wiring.get(ConfigKeys.NODE_ID_KEY).value());
+    }
 
     /// Lets a later start with the key begin at the backlog of that time.
     static void switchOff(Wiring wiring, Disk disk, Wal wal) throws IOException {
@@ -70,7 +108,8 @@ final class CopyComponent {
             throws IOException {
         this.wiring = wiring;
         Wal wal = node.wal();
-        ObjectUrl url = wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow().resolve(node.node().value());
+        CopyPlace place = new CopyPlace(urlOf(wiring), node.epoch(), node.incarnation());
+        Path directory = wiring.directory().resolve(RecoveringNode.DIRECTORY);
         CopyRecipients recipients = new CopyRecipients(
                 handoff.map(HandoffComponent::endpoints).orElse(List.of()),
                 frame -> handoff.flatMap(storage -> storage.endpointOf(frame)).map(Destination::name).orElse(""),
@@ -80,23 +119,47 @@ final class CopyComponent {
                 outputs.positions());
         wal.followers().begin(CopyFollower.NAME, new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
         follower = wal.follower(CopyFollower.NAME, true);
+        SkippedRanges ofCopy = new SkippedRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
         copy = new CopyFollower(
-                new CopyPlace(url, node.epoch(), node.incarnation()), around.store, follower, recipients,
+                place, around.store, follower, recipients, ofCopy,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
                 wiring.telemetry());
         recovering = new RecoveringNode(wiring, disk, wal, recipients.passed(), handoff, outputs);
-        recovery =
-                new CopyRecovery(around.store, recovering, wiring.virtualThreads(), wiring.clocks(),
-                        wiring.telemetry());
+        for (Map.Entry<OutputDirectory, Handoff> output : outputs.handoffs().entrySet()) {
+            skippers.add(new Skipper.Output(output.getKey(), watch(disk, directory, output.getValue(), wal)));
+        }
+        List<Handoff> toStorage = handoff.map(HandoffComponent::handoffs).orElse(List.of());
+        for (int i = 0; i < toStorage.size(); i++) {
+            skippers.add(new Skipper.Endpoint(recipients.endpoints().get(i), watch(disk, directory, toStorage.get(i), wal)));
+        }
+        Alarms alarms = wiring.telemetry().alarms();
+        recovery = new CopyRecovery(
+                around.store, recovering, new CopyRepair(place, skippers, ofCopy, alarms), wiring.virtualThreads(),
+                wiring.clocks(), wiring.telemetry());
+        RollCall.Self self = new RollCall.Self(
+                place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
+        roll = new RollCall(around.store, self, wiring.clocks(), alarms);
         Grace grace = new Grace(Duration.ofSeconds(wiring.get(ConfigKeys.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
         sweeper = new CopySweeper(
-                around.store, copy, recovery, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
+                around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
                 wiring.telemetry());
         if (handoff.isPresent() && FlightEndpoints.isStorageInside(wiring.config())
                 && !LakeRules.isOn(wiring.config())) {
             LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"
                     + " processing.wal.copy.keep_seconds; set lake.warehouse or archive.url to save the others");
         }
+    }
+
+    private static SkippedRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal) throws IOException {
+        SkippedRanges skipped = new SkippedRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
+        handoff.keepDamageIn(skipped);
+        return skipped;
+    }
+
+    /// Whether an output waits for batches that are damaged in the WAL. Thread-safe.
+    boolean isRepairing(OutputDirectory output) {
+        return skippers.stream().anyMatch(
+                each -> each instanceof Skipper.Output its && its.files().equals(output) && !its.skipped().isEmpty());
     }
 
     Follower follower() {
@@ -117,6 +180,7 @@ final class CopyComponent {
 
     /// Called when the start cannot fail any more, because these threads delete the objects of earlier starts.
     void replacePredecessor() {
+        wiring.loops().start(ROLL_CALL, roll);
         wiring.loops().start(SWEEPER, sweeper);
         wiring.loops().start(RECOVERY, recovery);
     }
@@ -134,6 +198,7 @@ final class CopyComponent {
         }
         boolean hasEnded = wiring.loops().stop(CopyFollower.NAME, wiring.stopTimeout());
         Duration limit = Collections.min(List.of(STOP_LIMIT.dividedBy(2), wiring.stopTimeout()));
+        wiring.loops().stop(ROLL_CALL, limit);
         wiring.loops().stop(SWEEPER, limit);
         hasRecoveryEnded = wiring.loops().stop(RECOVERY, limit);
         return hasEnded;
@@ -141,7 +206,7 @@ final class CopyComponent {
 
     /// Call this when [#stop] has returned true.
     void close() throws IOException {
-        follower.commit();
+        copy.commit();
         if (hasRecoveryEnded) {
             recovering.close();
         }

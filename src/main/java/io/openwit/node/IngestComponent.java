@@ -122,9 +122,12 @@ final class IngestComponent {
         Disk disk = new FileDisk();
         IngestConfig config = config(wiring);
         boolean hasWal = hasWal(wiring);
-        long epochFloor = new StartEpoch(wiring.config(), disk, ArchiveComponent.directory(wiring), wiring.clocks())
+        long known = new StartEpoch(wiring.config(), disk, ArchiveComponent.directory(wiring), wiring.clocks())
                 .floor(hasWal, metadata.lastEpoch(config.node(), hasWal),
                         () -> HandoffComponent.epochs(wiring, target, config.node()));
+        long ofStore = ofCopy.isPresent() ? CopyComponent.lastEpoch(wiring, ofCopy.get()) : 0;
+        // A restored directory can have a cut of a later start, below which new batches would count as erased.
+        long epochFloor = Math.max(Math.max(known, ofStore), erasure.erasures().lastEpochOf(config.node()));
         if (!hasWal) {
             IngestNode.adoptKey(config, disk, metadata.sharedKey());
         }
@@ -279,7 +282,7 @@ final class IngestComponent {
         followers.forEach(follower -> awaitedAtStop.put(follower, watchAtStop(follower)));
         Loops loops = wiring.loops();
         handoff.ifPresent(HandoffComponent::start);
-        outputs.start();
+        outputs.start(output -> copy.filter(own -> own.isRepairing(output)).isPresent());
         letters.start();
         archive.ifPresent(own -> own.startIndex(metadata.archive(node.node(), node.epoch())));
         loops.start("metastore", metastore);

@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.logging.Logger;
@@ -94,10 +95,14 @@ final class OutputsComponent {
         configs = Outputs.of(wiring.config());
         OutputChanges changes = new OutputChanges(disk, wiring.directory().path(), node.wal());
         try {
-            if (!wiring.get(ConfigKeys.HANDOFF_ENABLED)) {
-                changes.releaseHandoff();
+            // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
+            // rows.
+            if (!wiring.config().isIsolated()) {
+                if (!wiring.get(ConfigKeys.HANDOFF_ENABLED)) {
+                    changes.releaseHandoff();
+                }
+                changes.apply(configs, wiring.get(ConfigKeys.ARCHIVE_ENABLED));
             }
-            changes.apply(configs, wiring.get(ConfigKeys.ARCHIVE_ENABLED));
             for (OutputConfig config : configs) {
                 outputs.add(open(config));
             }
@@ -130,7 +135,7 @@ final class OutputsComponent {
                 Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
                 LetterRoute.Otlp route = route(current, tls, recipient);
                 refused = letters.open(directory, route);
-                connector = () -> route.resenders().apply(OutputResenders.PATIENCE);
+                connector = () -> route.resenders().apply(OutputResenders.PATIENCE).countingRejectedAsRefused();
                 Backlog<OtlpDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new OtlpWire(
@@ -197,13 +202,14 @@ final class OutputsComponent {
         return new Handoff(backlog, wire, skipping, wiring.clocks(), random, telemetry);
     }
 
-    void start() {
+    /// @param isRepaired as for [OutputWatch]
+    void start(Predicate<OutputDirectory> isRepaired) {
         outputs.forEach(output -> wiring.loops().start(output.follower.name(), output.handoff));
         if (!directories.isEmpty()) {
             Path data = wiring.directory().path().toAbsolutePath();
             wiring.loops().start(
                     WATCH, new OutputWatch(
-                            directories, data, wiring.get(ConfigKeys.ARCHIVE_ENABLED), wiring.clocks(),
+                            directories, data, wiring.get(ConfigKeys.ARCHIVE_ENABLED), isRepaired, wiring.clocks(),
                             wiring.telemetry().alarms()));
         }
     }
@@ -226,6 +232,10 @@ final class OutputsComponent {
 
     List<Follower> followers() {
         return outputs.stream().map(Running::follower).toList();
+    }
+
+    Map<OutputDirectory, Handoff> handoffs() {
+        return outputs.stream().collect(Collectors.toMap(Running::directory, Running::handoff));
     }
 
     /// For each output, the position before which it needs no batch.

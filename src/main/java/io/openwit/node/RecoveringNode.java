@@ -4,6 +4,7 @@ import io.openwit.disk.Disk;
 import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.Destination;
 import io.openwit.model.Erased;
+import io.openwit.objects.ObjectUrl;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.walcopy.CopyPlace;
@@ -25,9 +26,12 @@ import java.util.Optional;
 /// ```
 /// DATA_DIR/wal-copy/NAME.answered    the batches that the output NAME has taken, so that a restart repeats none
 /// DATA_DIR/wal-copy/starts           see KeptStarts
+/// DATA_DIR/wal-copy/foreign          see RollCall
+/// DATA_DIR/wal-copy/skipped/         see SkippedRanges
 /// ```
 final class RecoveringNode implements CopyRecovery.Node, Closeable {
-    private static final String DIRECTORY = "wal-copy";
+    static final String DIRECTORY = "wal-copy";
+    private static final String ANSWERED = ".answered";
 
     private final Disk disk;
     private final Path directory;
@@ -58,6 +62,11 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
         return wiring.directory().resolve(DIRECTORY).resolve("starts");
     }
 
+    /// The starts of the WAL, as places below the node's URL.
+    List<CopyPlace> starts(ObjectUrl node) {
+        return ends.keySet().stream().map(start -> new CopyPlace(node, start.epoch(), start.incarnation())).toList();
+    }
+
     @Override
     public long keptOf(CopyPlace start) {
         return ends.getOrDefault(new Wal.StartName(start.epoch(), start.incarnation()), WalPosition.BEGINNING).bytes();
@@ -84,7 +93,7 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
         if (known == null) {
             mayHaveFiles = true;
             disk.createDirectories(directory);
-            known = AnsweredBatches.open(disk, directory.resolve(name + ".answered"), "output " + name);
+            known = AnsweredBatches.open(disk, directory.resolve(name + ANSWERED), "output " + name);
             answered.put(name, known);
         }
         return target.get().remembering(known);
@@ -95,7 +104,9 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
         close();
         if (mayHaveFiles && disk.exists(directory)) {
             for (String name : disk.list(directory)) {
-                disk.delete(directory.resolve(name));
+                if (name.endsWith(ANSWERED)) {
+                    disk.delete(directory.resolve(name));
+                }
             }
         }
         mayHaveFiles = false;

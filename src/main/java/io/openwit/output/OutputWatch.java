@@ -8,6 +8,7 @@ import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -22,6 +23,7 @@ public final class OutputWatch implements Stepper {
     private final List<OutputDirectory> outputs;
     private final Path data;
     private final boolean hasArchive;
+    private final Predicate<OutputDirectory> isRepaired;
     private final Clocks clocks;
     private final Alarms alarms;
     private final Wakeup pause = new Wakeup();
@@ -29,7 +31,11 @@ public final class OutputWatch implements Stepper {
 
     /// @param outputs the configured ones, and those that were removed
     /// @param data the data directory
-    public OutputWatch(List<OutputDirectory> outputs, Path data, boolean hasArchive, Clocks clocks, Alarms alarms) {
+    /// @param isRepaired whether the node is filling gaps of an output from the copy of the WAL
+    public OutputWatch(
+            List<OutputDirectory> outputs, Path data, boolean hasArchive, Predicate<OutputDirectory> isRepaired,
+            Clocks clocks, Alarms alarms) {
+        this.isRepaired = isRepaired;
         this.outputs = List.copyOf(outputs);
         this.data = data;
         this.hasArchive = hasArchive;
@@ -74,6 +80,9 @@ public final class OutputWatch implements Stepper {
                 ? "`openwit archive restore " + data + " --output " + output.name()
                         + " --config FILE --gaps` sends them"
                 : "archive.enabled is false, so they are probably lost for this output";
+        if (isRepaired.test(output)) {
+            remedy = "the node sends the damaged batches from the copy of the WAL, so wait for that";
+        }
         alarms.raise(Alarm.OUTPUT_GAP, output.name(), "output " + output.name() + what + " up to " + bytes
                 + " bytes of the WAL; " + remedy + "; to give them up, delete the files in " + output.gaps());
     }

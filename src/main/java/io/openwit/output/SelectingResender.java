@@ -28,7 +28,7 @@ final class SelectingResender implements OutputResender {
     /// The rows of each batch that was sent and is not answered.
     private final Map<BatchId, Integer> unanswered = new HashMap<>();
 
-    private AnswerListener onAnswer = _ -> {};
+    private AnswerListener onAnswer = AnswerListener.NONE;
     private long takenRows;
     private long refusedRows;
 
@@ -36,7 +36,7 @@ final class SelectingResender implements OutputResender {
     SelectingResender(Resender endpoint, Selection selection) {
         this.endpoint = endpoint;
         this.selection = selection;
-        endpoint.listen(this::answered, _ -> {});
+        endpoint.listen(new Counting(), _ -> {});
     }
 
     @Override
@@ -47,12 +47,20 @@ final class SelectingResender implements OutputResender {
     @Override
     public void listen(AnswerListener answers, Consumer<String> refusals) {
         onAnswer = answers;
-        endpoint.listen(this::answered, refusals);
+        endpoint.listen(new Counting(), refusals);
     }
 
-    private void answered(BatchId id) throws IOException {
-        takenRows += Objects.requireNonNullElse(unanswered.remove(id), 0);
-        onAnswer.answered(id);
+    private final class Counting implements AnswerListener {
+        @Override
+        public void answered(BatchId id) throws IOException {
+            takenRows += Objects.requireNonNullElse(unanswered.remove(id), 0);
+            onAnswer.answered(id);
+        }
+
+        @Override
+        public void answeredInPart(BatchId id) throws IOException {
+            onAnswer.answeredInPart(id);
+        }
     }
 
     @Override

@@ -22,8 +22,7 @@ import java.util.regex.Pattern;
 /// @param marks the numbers in the names of its marks
 /// @param bytes of all its objects
 public record CopiedStart(CopyPlace place, NavigableMap<Long, Long> ranges, NavigableSet<Long> marks, long bytes) {
-    private static final Pattern NAME =
-            Pattern.compile("([1-9][0-9]{0,17})-([0-9a-f]{8})/(" + CopyPlace.MARK + ")?([0-9]{12})");
+    private static final Pattern NAME = Pattern.compile(CopyPlace.NAME + "/(" + CopyPlace.MARK + ")?([0-9]{12})");
 
     /// Lists all starts of a node, the oldest first. Objects with other names are left out.
     public static List<CopiedStart> list(ObjectStore store, ObjectUrl node) throws IOException {
@@ -53,7 +52,7 @@ public record CopiedStart(CopyPlace place, NavigableMap<Long, Long> ranges, Navi
                 .toList();
     }
 
-    private static CopiedStart empty(CopyPlace place) {
+    static CopiedStart empty(CopyPlace place) {
         return new CopiedStart(place, new TreeMap<>(), new TreeSet<>(), 0);
     }
 
@@ -80,6 +79,13 @@ public record CopiedStart(CopyPlace place, NavigableMap<Long, Long> ranges, Navi
 
     long objects() {
         return ranges.entrySet().stream().mapToLong(range -> range.getValue() - range.getKey()).sum();
+    }
+
+    /// How many objects from `first` to before `end` the listing lacks.
+    long missing(long first, long end) {
+        return Math.max(0, end - first) - ranges.entrySet().stream()
+                .mapToLong(range -> Math.max(0, Math.min(end, range.getValue()) - Math.max(first, range.getKey())))
+                .sum();
     }
 
     boolean hasObjectsBefore(long number) {

@@ -1,5 +1,6 @@
 package io.openwit.walcopy;
 
+import io.openwit.handoff.WalRange;
 import io.openwit.model.Clocks;
 import io.openwit.model.Stepper;
 import io.openwit.model.Wakeup;
@@ -49,6 +50,7 @@ public final class CopyFollower implements Stepper {
     private final CopyPlace place;
     private final Follower follower;
     private final CopyRecipients recipients;
+    private final SkippedRanges skipped;
     private final LongConsumer onCopied;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -64,6 +66,9 @@ public final class CopyFollower implements Stepper {
     /// The position behind the last frame that was read, and behind the last one that was packed.
     private WalPosition readTo;
     private long packedTo;
+
+    /// The ranges that the follower has skipped since its last commit.
+    private final List<WalRange> damage = new ArrayList<>();
 
     /// Whether a failure has come between reading a frame and packing it.
     private boolean isCursorAhead;
@@ -83,6 +88,7 @@ public final class CopyFollower implements Stepper {
     private volatile boolean isFlushed;
 
     /// @param follower has the name [#NAME], and reads rows; owned by this from now on
+    /// @param skipped takes the damage of the WAL that the copy lacks too
     /// @param onCopied takes the position before which all batches are in the store, on the thread that steps this
     /// @param executor runs the uploads
     public CopyFollower(
@@ -90,6 +96,7 @@ public final class CopyFollower implements Stepper {
             ObjectStore store,
             Follower follower,
             CopyRecipients recipients,
+            SkippedRanges skipped,
             LongConsumer onCopied,
             Executor executor,
             Clocks clocks,
@@ -98,6 +105,7 @@ public final class CopyFollower implements Stepper {
         this.place = place;
         this.follower = follower;
         this.recipients = recipients;
+        this.skipped = skipped;
         this.onCopied = onCopied;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -107,6 +115,14 @@ public final class CopyFollower implements Stepper {
         lastBegunNanos = now - GATHER_NANOS;
         nextCommitNanos = now;
         readRetryNanos = now;
+        follower.listen(this::noteDamage);
+    }
+
+    private void noteDamage(long from, long to) {
+        long first = Math.max(from, readTo.bytes());
+        if (first < to) {
+            damage.add(new WalRange(first, to));
+        }
     }
 
     private void wake() {
@@ -178,7 +194,7 @@ public final class CopyFollower implements Stepper {
             }
             if (now - nextCommitNanos >= 0) {
                 nextCommitNanos = now + COMMIT_NANOS;
-                follower.commit();
+                commit();
             }
             if (isFailing) {
                 isFailing = false;
@@ -192,6 +208,15 @@ public final class CopyFollower implements Stepper {
                     "the copy cannot read the WAL, or force its position: " + e.getMessage());
             return false;
         }
+    }
+
+    /// Makes the position durable. Another thread may call this when none steps any more.
+    public void commit() throws IOException {
+        while (!damage.isEmpty()) {
+            skipped.record(List.of(damage.getLast()));
+            damage.removeLast();
+        }
+        follower.commit();
     }
 
     private boolean hasRoom() {

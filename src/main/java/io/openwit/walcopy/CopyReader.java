@@ -75,14 +75,33 @@ final class CopyReader {
         return new IOException(start.place().url() + " has changed while it was read; try again");
     }
 
-    /// Reads the objects from a number on.
-    void read(long first, Visitor visitor) throws IOException, InterruptedException {
+    /// The first object that ends behind a position; [CopiedStart#end] if there is none.
+    ///
+    /// @param isUnknownBeyond what to assume of an object whose head is missing or damaged
+    long firstBeyond(long position, boolean isUnknownBeyond) throws IOException {
+        long low = start.floor();
+        long high = start.end();
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (download(middle, false).flatMap(Content::head).map(its -> its.end() > position).orElse(isUnknownBeyond)) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    /// Reads the objects from `first` to before `wantedEnd`.
+    void read(long first, long wantedEnd, Visitor visitor) throws IOException, InterruptedException {
+        // If the last wanted object is missing, the next one is read, so that the gap before it is reported.
+        long end = Math.min(start.end(), start.next(Math.min(wantedEnd, start.end()) - 1) + 1);
         long expected = Math.max(first, start.floor());
         long next = start.next(expected);
         boolean isUnbroken = true;
         ArrayDeque<Download> downloads = new ArrayDeque<>();
-        while (next < start.end() || !downloads.isEmpty()) {
-            for (; next < start.end() && downloads.size() < READ_AHEAD; next = start.next(next + 1)) {
+        while (next < end || !downloads.isEmpty()) {
+            for (; next < end && downloads.size() < READ_AHEAD; next = start.next(next + 1)) {
                 downloads.add(begin(next));
             }
             Download download = downloads.remove();

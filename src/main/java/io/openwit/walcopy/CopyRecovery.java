@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
@@ -26,7 +27,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Sends storage and the outputs the batches of earlier starts that the node's WAL lacks. After a restart on the same
-/// disk there are none, and only one head of each start is read.
+/// disk there are none, and only one head of each start is read. Afterwards it runs the [CopyRepair].
 ///
 /// The [CopySweeper] finds the starts, and deletes them when this has delivered them. A start with damage is never
 /// deleted, so that its alarm outlasts a restart.
@@ -36,8 +37,12 @@ public final class CopyRecovery implements Stepper {
     private static final Logger LOG = Logger.getLogger(CopyRecovery.class.getName());
     private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15));
 
+    /// The alarm for rejected rows stands this long after the last of them, as it does for the output itself.
+    private static final long REJECTED_NANOS = 600_000_000_000L;
+
     private final ObjectStore store;
     private final Node node;
+    private final CopyRepair repair;
     private final Executor executor;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -57,6 +62,10 @@ public final class CopyRecovery implements Stepper {
 
     private final Set<Long> deliveredEpochs = ConcurrentHashMap.newKeySet();
 
+    /// The rows that each output has rejected in a `partial_success`, while its alarm stands.
+    private final Map<String, Long> rejectedRows = new HashMap<>();
+    private long rejectedAtNanos;
+
     private volatile boolean isDone;
     private int failures;
     private long retryAtNanos;
@@ -74,14 +83,23 @@ public final class CopyRecovery implements Stepper {
 
         CopyTarget output(String name) throws IOException;
 
-        /// Called when the store has no earlier start any more.
+        /// Called when the store has no earlier start any more, and nothing is being repaired.
         void forgetAnswers() throws IOException;
     }
 
+    /// Batches of one start for one recipient.
+    ///
+    /// @param first the first object that may have some
+    /// @param end the number behind the last such object
+    /// @param onReached as [CopyReplay.Listener#reached]
+    record Part(long first, long end, Predicate<CopiedBatch> isOwed, LongConsumer onReached, Consumer<String> onDamage) {}
+
     /// @param executor runs the downloads
-    public CopyRecovery(ObjectStore store, Node node, Executor executor, Clocks clocks, Telemetry telemetry) {
+    public CopyRecovery(
+            ObjectStore store, Node node, CopyRepair repair, Executor executor, Clocks clocks, Telemetry telemetry) {
         this.store = store;
         this.node = node;
+        this.repair = repair;
         this.executor = executor;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -94,9 +112,18 @@ public final class CopyRecovery implements Stepper {
         wakeup.wake();
     }
 
-    /// Whether all that could be read of the earlier starts was sent. Thread-safe.
+    /// Whether all that could be read of the earlier starts was sent, and no repair waits. Thread-safe.
     public boolean isDone() {
-        return isDone;
+        return isDone && !isRepairing();
+    }
+
+    /// As [CopyRepair#isPending].
+    boolean isRepairing() {
+        return repair.isPending();
+    }
+
+    Node node() {
+        return node;
     }
 
     /// Whether this start has found an earlier one with the epoch, and has sent all its batches. Thread-safe.
@@ -120,6 +147,10 @@ public final class CopyRecovery implements Stepper {
 
     @Override
     public boolean step() {
+        if (clocks.monotonicNanos() - rejectedAtNanos > REJECTED_NANOS) {
+            rejectedRows.keySet().forEach(output -> telemetry.alarms().clear(Alarm.OUTPUT_PARTIAL_SUCCESS, output));
+            rejectedRows.clear();
+        }
         List<CopiedStart> starts = found;
         if (starts == null || isStopped || clocks.monotonicNanos() - retryAtNanos < 0) {
             return false;
@@ -132,8 +163,11 @@ public final class CopyRecovery implements Stepper {
                     recover(start, whyNot);
                 }
             }
+            if (whyNot.isEmpty()) {
+                repair.run(this, starts, why -> fail(whyNot, why));
+            }
         } catch (InterruptedException _) {
-            return false; // the node is stopping, and its next start goes on
+            return false; // the node is stopping, or the start has turned out to be another node's
         }
         starts.stream().filter(this::isDelivered).forEach(start -> deliveredEpochs.add(start.place().epoch()));
         isDone = starts.stream().allMatch(this::isSent);
@@ -170,7 +204,8 @@ public final class CopyRecovery implements Stepper {
         sent.keySet().retainAll(places);
         reached.keySet().retainAll(places);
         try {
-            if (places.isEmpty()) {
+            repair.forgetPassed();
+            if (places.isEmpty() && !isRepairing()) {
                 node.forgetAnswers();
             }
         } catch (IOException e) {
@@ -183,10 +218,10 @@ public final class CopyRecovery implements Stepper {
         CopyPlace place = start.place();
         CopyReader reader;
         try {
-            reader = new CopyReader(store, executor, start);
+            reader = open(start);
             reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
         } catch (IOException e) {
-            fail(whyNot, place.url() + " may have batches that this node lacks: " + e.getMessage());
+            fail(whyNot, place.url() + " may have acknowledged rows that are not delivered: " + e.getMessage());
             return;
         }
         int before = whyNot.size();
@@ -194,13 +229,12 @@ public final class CopyRecovery implements Stepper {
             CopyHead head = reader.head().get();
             long kept = node.keptOf(place);
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
-            Predicate<CopiedBatch> isLost =
-                    batch -> batch.position() >= kept && !node.erased().covers(batch.tenant(), batch.id());
+            Predicate<CopiedBatch> isLost = batch -> batch.position() >= kept;
             for (CopyDebt debt : CopyDebt.all(head)) {
                 try {
                     replay(reader, debt, first, isLost);
                 } catch (IOException e) {
-                    fail(whyNot, "the batches in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
+                    fail(whyNot, "acknowledged rows in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
                 }
             }
         }
@@ -221,13 +255,40 @@ public final class CopyRecovery implements Stepper {
             case CopyDebt.ToEndpoint(Destination endpoint) -> node.endpoint(endpoint);
             case CopyDebt.ToOutput(OutputMark output) -> node.output(output.name());
         };
-        Progress progress = new Progress(place, number -> numbers.merge(debt.toString(), number, Math::max));
+        LongConsumer onReached = number -> numbers.merge(debt.toString(), number, Math::max);
+        Part part = new Part(from, Long.MAX_VALUE, isLost.and(debt::includes), onReached, line -> noteDamage(place, line));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
-        try (CopyReplay replay = new CopyReplay(target, isLost.and(debt::includes), progress, clocks)) {
-            replay.run(reader, from);
-        }
+        Progress progress = send(reader, part, target, debt.toString());
         LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + debt + " batches="
                 + progress.batches + " rows=" + progress.rows);
+    }
+
+    CopyReader open(CopiedStart start) throws IOException {
+        return new CopyReader(store, executor, start);
+    }
+
+    /// Lists a start, and opens it.
+    CopyReader open(CopyPlace place) throws IOException {
+        return open(CopiedStart.empty(place).listAgain(store));
+    }
+
+    /// Sends the batches of a part whose tenants are not erased, and waits for the answers.
+    ///
+    /// @param recipient its name in messages
+    Progress send(CopyReader reader, Part part, CopyTarget target, String recipient)
+            throws IOException, InterruptedException {
+        Progress progress = new Progress(reader.start().place(), part, recipient);
+        Predicate<CopiedBatch> isOwed = part.isOwed.and(batch -> !node.erased().covers(batch.tenant(), batch.id()));
+        try (CopyReplay replay = new CopyReplay(target, isOwed, progress, clocks)) {
+            replay.run(reader, part.first, part.end);
+        }
+        return progress;
+    }
+
+    private boolean isOwn(CopyPlace place) {
+        List<CopiedStart> starts = found;
+        return place.equals(repair.place())
+                || (starts != null && starts.stream().anyMatch(start -> start.place().equals(place)));
     }
 
     private void noteDamage(CopyPlace place, String line) {
@@ -236,15 +297,17 @@ public final class CopyRecovery implements Stepper {
                 + "; the intact batches are sent; to accept the loss, delete " + place.url());
     }
 
-    private final class Progress implements CopyReplay.Listener {
+    final class Progress implements CopyReplay.Listener {
         private final CopyPlace place;
-        private final LongConsumer onReached;
+        private final Part part;
+        private final String recipient;
         private long batches;
         private long rows;
 
-        Progress(CopyPlace place, LongConsumer onReached) {
+        private Progress(CopyPlace place, Part part, String recipient) {
             this.place = place;
-            this.onReached = onReached;
+            this.part = part;
+            this.recipient = recipient;
         }
 
         @Override
@@ -254,6 +317,21 @@ public final class CopyRecovery implements Stepper {
             telemetry.metrics().walCopy.replayedRows.inc(answeredRows);
         }
 
+        /// As on the live path, the rows are not sent again, because the backend would store the others twice.
+        @Override
+        public boolean answeredInPart(int sentRows) {
+            answered(sentRows);
+            return true;
+        }
+
+        @Override
+        public void rejected(long rejected, String why) {
+            rejectedAtNanos = clocks.monotonicNanos();
+            telemetry.alarms().raise(Alarm.OUTPUT_PARTIAL_SUCCESS, recipient, recipient + " has rejected "
+                    + rejectedRows.merge(recipient, rejected, Long::sum) + " rows from " + place.url()
+                    + ", which the archive may lack: " + (why.isEmpty() ? "it gave no reason" : why));
+        }
+
         @Override
         public void refused(String why) {
             LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + why);
@@ -261,14 +339,14 @@ public final class CopyRecovery implements Stepper {
 
         @Override
         public void damaged(String line) {
-            noteDamage(place, line);
+            part.onDamage.accept(line);
         }
 
         @Override
         public void reached(long number) throws InterruptedException {
-            onReached.accept(number);
-            if (isStopped) {
-                throw new InterruptedException("the node is stopping");
+            part.onReached.accept(number);
+            if (isStopped || !isOwn(place)) {
+                throw new InterruptedException("the replay is not wanted any more");
             }
         }
     }

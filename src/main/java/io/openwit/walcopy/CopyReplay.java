@@ -2,6 +2,8 @@ package io.openwit.walcopy;
 
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.handoff.ChosenRows;
+import io.openwit.handoff.OutputResender;
+import io.openwit.handoff.OutputResender.RowResults;
 import io.openwit.handoff.Resender;
 import io.openwit.handoff.UniqueRows;
 import io.openwit.handoff.select.Selection;
@@ -39,6 +41,7 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
     private final List<String> refusals = new ArrayList<>();
     private long roundBytes;
     private long passed;
+    private long toldRejectedRows;
 
     /// Is told what happens.
     interface Listener {
@@ -47,6 +50,14 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
 
         /// A batch is left out, because the recipient has taken it in an earlier replay.
         default void answeredBefore() {}
+
+        /// A `partial_success` has rejected rows that may belong to a batch.
+        ///
+        /// @return whether the rejected rows are given up, so that no later replay owes the batch
+        boolean answeredInPart(int sentRows);
+
+        /// Called with the rows that `partial_success` answers have counted since the last call.
+        void rejected(long rows, String why);
 
         void refused(String why);
 
@@ -66,15 +77,17 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
         this.clocks = clocks;
     }
 
-    /// Sends the objects from a number on, and waits for the answers.
+    /// Sends the objects from `first` to before `end`, and waits for the answers.
     ///
     /// @throws IOException the store or the recipient has failed
-    void run(CopyReader reader, long first) throws IOException, InterruptedException {
+    void run(CopyReader reader, long first, long end) throws IOException, InterruptedException {
         try {
-            reader.read(first, this);
+            reader.read(first, end, this);
             endRound();
         } catch (IOException e) {
             throw connection == null ? e : connection.giveUpAfter(e);
+        } finally {
+            tellRejected();
         }
     }
 
@@ -121,17 +134,36 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
     private Resender connection() throws IOException {
         if (connection == null) {
             connection = target.connector().connect();
-            connection.listen(this::answered, refusals::add);
+            connection.listen(new Answers(), refusals::add);
             connection.listenToParts(this::takenInPart);
             target.answered().ifPresent(connection::resume);
         }
         return connection;
     }
 
-    private void answered(BatchId id) throws IOException {
-        Sent sent = unanswered.remove(id);
-        listener.answered(sent == null ? 0 : sent.rows.count());
-        noteAnswered(id);
+    private final class Answers implements Resender.AnswerListener {
+        @Override
+        public void answered(BatchId id) throws IOException {
+            Sent sent = unanswered.remove(id);
+            listener.answered(sent == null ? 0 : sent.rows.count());
+            noteAnswered(id);
+        }
+
+        @Override
+        public void answeredInPart(BatchId id) throws IOException {
+            Sent sent = unanswered.remove(id);
+            if (listener.answeredInPart(sent == null ? 0 : sent.rows.count())) {
+                noteAnswered(id);
+            }
+        }
+    }
+
+    private void tellRejected() {
+        RowResults rows = connection instanceof OutputResender output ? output.results() : RowResults.NONE;
+        if (rows.rejected() > toldRejectedRows) {
+            listener.rejected(rows.rejected() - toldRejectedRows, rows.rejection());
+            toldRejectedRows = rows.rejected();
+        }
     }
 
     private void noteAnswered(BatchId id) throws IOException {
@@ -154,6 +186,7 @@ final class CopyReplay implements CopyReader.Visitor, AutoCloseable {
     private void endRound() throws IOException, InterruptedException {
         if (connection != null) {
             connection.awaitAnswers();
+            tellRejected();
             for (Sent refused : unanswered.values()) {
                 BatchLetter letter = letterOf(refused, connection.endpoint());
                 if (target.refusals().take(letter, refused.rows.sealed())) {

@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 /// A mark is stored before the objects below it are deleted, so that a replay can tell them from missing ones. An
 /// earlier start goes as a whole, when the [CopyRecovery] has delivered it, the recipients have passed the batches that
 /// the WAL had at this start, and its listing has not changed during the grace. Its mark goes one grace later, because
-/// a process that was replaced may still finish an upload.
+/// a process that was replaced may still finish an upload. The [RollCall] says which starts are earlier ones. Nothing
+/// is deleted while a [CopyRepair] waits.
 ///
 /// Owned by the thread that steps it, except for the methods that say otherwise.
 public final class CopySweeper implements Stepper {
@@ -44,11 +45,12 @@ public final class CopySweeper implements Stepper {
     /// Sweeps that have failed for this long raise the alarm.
     private static final long ALARM_NANOS = 60_000_000_000L;
 
-    private static final String LATER_START = "later start";
+    private static final String VANISHED = "vanished objects";
 
     private final ObjectStore store;
     private final CopyFollower follower;
     private final CopyRecovery recovery;
+    private final RollCall roll;
     private final WalPosition walEnd;
     private final Grace grace;
     private final Executor executor;
@@ -66,6 +68,10 @@ public final class CopySweeper implements Stepper {
     /// The same number for what the last listing has found gone; 0 while an earlier start has objects.
     private volatile long goneEnd;
 
+    /// The most objects that a listing has had of each earlier start whose batches wait in the WAL.
+    private final Map<CopyPlace, Long> owedObjects = new HashMap<>();
+
+    private long rollChanges;
     private long lastSweepNanos;
     private boolean hasSwept;
     private int failures;
@@ -84,6 +90,7 @@ public final class CopySweeper implements Stepper {
             ObjectStore store,
             CopyFollower follower,
             CopyRecovery recovery,
+            RollCall roll,
             WalPosition walEnd,
             Grace grace,
             Executor executor,
@@ -92,6 +99,7 @@ public final class CopySweeper implements Stepper {
         this.store = store;
         this.follower = follower;
         this.recovery = recovery;
+        this.roll = roll;
         this.walEnd = walEnd;
         this.grace = grace;
         this.executor = executor;
@@ -145,7 +153,7 @@ public final class CopySweeper implements Stepper {
     private long nanosUntilSweep(long now) {
         long usual = isHurried() ? HURRIED_NANOS : grace.sweepNanos();
         long pause = failures > 0 ? Backoff.USUAL.pauseNanos(failures) : usual;
-        return hasSwept ? pause - (now - lastSweepNanos) : 0;
+        return hasSwept && rollChanges == roll.changes() ? pause - (now - lastSweepNanos) : 0;
     }
 
     private boolean isHurried() {
@@ -154,25 +162,23 @@ public final class CopySweeper implements Stepper {
 
     private void sweep() throws IOException {
         CopyPlace place = follower.place();
+        rollChanges = roll.changes();
         passMoments();
         long storedEnd = follower.storedEnd();
         List<CopiedStart> starts = CopiedStart.list(store, place.node());
         telemetry.metrics().walCopy.objects.set((double) starts.stream().mapToLong(CopiedStart::objects).sum());
         telemetry.metrics().walCopy.objectBytes.set((double) starts.stream().mapToLong(CopiedStart::bytes).sum());
-        Optional<CopiedStart> own = starts.stream().filter(start -> start.place().equals(place)).findFirst();
-        List<CopiedStart> earlier = starts.stream()
-                .filter(start -> !start.place().equals(place) && start.place().epoch() <= place.epoch())
-                .toList();
-        recovery.found(earlier);
-        reportLater(starts);
-        boolean hasEarlier = earlier.stream().anyMatch(start -> start.objects() > 0);
-        goneEnd = hasEarlier ? 0 : own.map(start -> start.hasObjectsBefore(storedEnd) ? start.next(0) : storedEnd)
-                .orElse(storedEnd);
-        if (own.isPresent()) {
-            deleteBefore(own.get(), floor);
-        }
-        settled.keySet().retainAll(earlier.stream().map(CopiedStart::place).toList());
-        for (CopiedStart start : earlier) {
+        CopiedStart own =
+                starts.stream().filter(start -> start.place().equals(place)).findFirst().orElse(CopiedStart.empty(place));
+        List<CopiedStart> others = starts.stream().filter(start -> !start.place().equals(place)).toList();
+        reportVanished(own, storedEnd, others);
+        boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
+        goneEnd = hasOthers ? 0 : own.hasObjectsBefore(storedEnd) ? own.next(0) : storedEnd;
+        Optional<List<CopiedStart>> earlier = roll.endedOf(others);
+        earlier.ifPresent(recovery::found);
+        deleteBefore(own, floor);
+        settled.keySet().retainAll(others.stream().map(CopiedStart::place).toList());
+        for (CopiedStart start : earlier.orElse(List.of())) {
             sweepEarlier(start);
         }
     }
@@ -182,7 +188,9 @@ public final class CopySweeper implements Stepper {
         long needed = follower.firstNeeded();
         // Read after the position, so that a landing file with these batches was opened before this time.
         long now = clocks.monotonicNanos();
-        if (needed > (moments.isEmpty() ? floor : moments.getLast().floor)) {
+        if (recovery.isRepairing()) {
+            moments.clear();
+        } else if (needed > (moments.isEmpty() ? floor : moments.getLast().floor)) {
             if (moments.size() == MAX_MOMENTS) {
                 moments.removeLast();
             }
@@ -194,7 +202,7 @@ public final class CopySweeper implements Stepper {
     }
 
     private void sweepEarlier(CopiedStart start) throws IOException {
-        if (!recovery.isDelivered(start) || !follower.isPassed(walEnd)) {
+        if (!recovery.isDelivered(start) || !follower.isPassed(walEnd) || recovery.isRepairing()) {
             settled.remove(start.place());
             return;
         }
@@ -210,18 +218,23 @@ public final class CopySweeper implements Stepper {
         }
     }
 
-    private void reportLater(List<CopiedStart> starts) {
-        CopyPlace own = follower.place();
-        Optional<CopyPlace> later = starts.stream()
-                .filter(start -> start.place().epoch() > own.epoch() && start.objects() > 0)
-                .map(CopiedStart::place)
-                .findFirst();
-        later.ifPresentOrElse(
-                place -> telemetry.alarms().raise(Alarm.WAL_COPY_NOT_SWEPT, LATER_START, place.url()
-                        + " belongs to a later start than this one, so this node neither sends nor deletes it; if no"
-                        + " other process has this node.id, send it with `openwit wal replay " + own.node()
-                        + "`, and delete it"),
-                () -> telemetry.alarms().clear(Alarm.WAL_COPY_NOT_SWEPT, LATER_START));
+    /// Raises an alarm while the store lacks objects whose batches are not delivered.
+    private void reportVanished(CopiedStart own, long storedEnd, List<CopiedStart> others) {
+        long missing = own.missing(follower.firstNeeded(), storedEnd);
+        Map<CopyPlace, Long> present = new HashMap<>();
+        others.forEach(start -> present.put(start.place(), start.objects()));
+        present.forEach((place, objects) -> owedObjects.merge(place, objects, Math::max));
+        owedObjects.keySet().removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
+        for (Map.Entry<CopyPlace, Long> owed : owedObjects.entrySet()) {
+            missing += owed.getValue() - present.getOrDefault(owed.getKey(), 0L);
+        }
+        if (missing > 0) {
+            telemetry.alarms().raise(Alarm.WAL_COPY_SHARED, VANISHED, missing + " objects have vanished from "
+                    + own.place().node() + ", so acknowledged rows that are not delivered yet are only on this node's"
+                    + " disk; look for another node with this node.id, or for a lifecycle rule of the bucket");
+        } else {
+            telemetry.alarms().clear(Alarm.WAL_COPY_SHARED, VANISHED);
+        }
     }
 
     private void deleteBefore(CopiedStart start, long end) throws IOException {

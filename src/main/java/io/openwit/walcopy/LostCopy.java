@@ -58,11 +58,17 @@ public final class LostCopy {
 
     /// Lists the objects, and reads the newest head of each start.
     ///
-    /// @param node `processing.wal.copy.url` with the name of the node
+    /// @param node `processing.wal.copy.url` with the name of the node, or the directory of one start
     /// @param executor runs the downloads
     public LostCopy(ObjectStore store, ObjectUrl node, Executor executor, Clocks clocks) throws IOException {
         this.clocks = clocks;
-        for (CopiedStart start : CopiedStart.list(store, node)) {
+        List<CopiedStart> starts = CopiedStart.list(store, node);
+        Optional<CopyPlace> only = CopyPlace.parse(CopyPlace.parentOf(node), node.name());
+        if (starts.isEmpty() && only.isPresent()) {
+            CopiedStart start = CopiedStart.empty(only.get()).listAgain(store);
+            starts = start.equals(CopiedStart.empty(only.get())) ? List.of() : List.of(start);
+        }
+        for (CopiedStart start : starts) {
             readers.add(new CopyReader(store, executor, start));
         }
     }
@@ -114,7 +120,7 @@ public final class LostCopy {
 
     private void replay(CopyReader reader, CopyDebt debt, CopyTarget target, Tally tally) throws InterruptedException {
         try (CopyReplay replay = new CopyReplay(target, debt::includes, tally, clocks)) {
-            replay.run(reader, debt.firstObject());
+            replay.run(reader, debt.firstObject(), Long.MAX_VALUE);
         } catch (IOException e) {
             tally.failed("the batches in " + reader.start().place().url() + " for " + debt + ": " + e.getMessage());
         }
@@ -156,6 +162,16 @@ public final class LostCopy {
         public void answeredBefore() {
             answeredBefore++;
         }
+
+        @Override
+        public boolean answeredInPart(int sentRows) {
+            refused++;
+            return false;
+        }
+
+        /// The command prints the sum of its connections.
+        @Override
+        public void rejected(long rejectedRows, String why) {}
 
         @Override
         public void refused(String why) {

@@ -4,6 +4,7 @@ import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
+import io.openwit.handoff.WholeAnswers;
 import io.openwit.handoff.flight.FlightResender;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
@@ -28,7 +29,7 @@ final class StoredBatches {
         List<BatchId> answered = new ArrayList<>();
         HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", port));
         try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-            sender.listen(answered::add, _ -> {});
+            sender.listen(new WholeAnswers(answered::add), _ -> {});
             for (int i = first; i < first + count; i++) {
                 TenantId tenant = new TenantId("t" + i % tenants);
                 ByteBuffer rows = TestBatches.logs(tenant, "a" + i, "b" + i).rows();

@@ -11,6 +11,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.pipeline.Ended;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -221,6 +222,24 @@ class WalReplayTest {
         assertThat(counts.refused()).isEqualTo(1);
         assertThat(counts.complete()).isFalse();
         assertThat(undelivered).singleElement().asString().contains(bad.toString(), "bad rows");
+    }
+
+    @Test
+    void theCommandNamesAllDeadLettersAlsoAfterARefusal() throws Exception {
+        wal.append(TestBatches.logs(ACME, "a"));
+        wal.wal().followers().begin("output:out", new WalPosition(wal.endBytes()));
+        storage.react((_, _) -> {
+            throw CallStatus.INVALID_ARGUMENT.withDescription("bad rows").toRuntimeException();
+        });
+        for (String letters : List.of("deadletter", "outputs/out/deadletter")) {
+            Files.createFile(Files.createDirectories(dir.resolve(letters)).resolve("letter.arrows"));
+        }
+
+        Ended ended = Ended.openwit(
+                dir, "wal", "replay", copy().toString(), "--endpoint", "grpc://127.0.0.1:" + storage.port());
+
+        assertThat(ended.code()).isEqualTo(1);
+        assertThat(ended.errors()).contains("bad rows", "that storage has refused", "that the output has refused");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static io.openwit.pipeline.CopiedNodes.awaitAlarm;
 import static io.openwit.pipeline.CopiedNodes.awaitNoAlarm;
 import static io.openwit.pipeline.CopiedNodes.awaitPassed;
 import static io.openwit.pipeline.CopiedNodes.soon;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.guards.Effort;
@@ -17,6 +18,7 @@ import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.SharedS3;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -206,6 +208,37 @@ class CopyReplacementTest {
             assertThat(node.metric(REPLAYED)).isEqualTo(nodes.sentRows());
             assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(nodes.sentRows());
             assertThat(node.errors()).doesNotContain("rows-lost", "set-back", "wal-copy-damaged");
+        }
+    }
+
+    @Test
+    void damageInTheOwnWalIsFilledOnceForEachRecipient() throws Exception {
+        Map<String, String> settings = withOutput();
+        settings.put("archive.enabled", "false");
+        settings.put(KEEP_SECONDS, "1");
+        try (NodeInJvm node = nodes.start(settings)) {
+            leaveBacklog(node, 2);
+            node.stop();
+            node.startOnNewPorts();
+            leaveBacklog(node, 2);
+            node.stop();
+            node.startOnNewPorts();
+            leaveBacklog(node, 1);
+            node.stop();
+            Path first = directory.resolve("n1/wal/000001.wal");
+            byte[] bytes = Files.readAllBytes(first);
+            bytes[new String(bytes, ISO_8859_1).indexOf("default") + 1024] ^= 1;
+            Files.write(first, bytes);
+            Files.delete(directory.resolve("n1/wal/000002.wal"));
+            nodes.toStorage.mend();
+            backend.answerWith(_ -> Answer.ok());
+            node.startOnNewPorts();
+
+            awaitEachRowOnceAndNoObject();
+
+            awaitNoAlarm(node, "output-gap");
+            assertThat(node.metric(REPLAYED)).as("three requests for each recipient").isEqualTo(2 * 3 * ROWS);
+            assertThat(node.errors()).doesNotContain("rows-lost", "cannot fill", "wal-copy-");
         }
     }
 

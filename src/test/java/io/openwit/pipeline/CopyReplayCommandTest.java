@@ -130,6 +130,30 @@ class CopyReplayCommandTest {
     }
 
     @Test
+    void aPartialSuccessIsToldByAReplayAndByAReplacement() throws Exception {
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP).answerWith(_ -> Answer.unavailable())) {
+            String outputs = "[{name: out, otlp: {endpoint: \"" + backend.url() + "\"}}]";
+            Map<String, String> settings = nodes.settings("n1");
+            settings.put("outputs", outputs);
+            try (NodeInJvm node = nodes.start(settings)) {
+                nodes.send(node, 1);
+            }
+            nodes.deleteDisk("n1");
+            backend.answerWith(_ -> Answer.partial(4, "too old"));
+
+            Ended replay = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs);
+
+            assertThat(replay.code()).as(replay.out()).isEqualTo(1);
+            assertThat(replay.out()).contains("0 answered", "rows: 6 taken, 0 refused, 4 rejected in a partial success");
+            assertThat(replay.errors()).contains("too old");
+            try (NodeInJvm node = nodes.start(settings)) {
+                awaitAlarm(node, "output-partial-success", "has rejected 4 rows", "too old");
+                assertThat(node.metric("openwit_output_rejected_rows_total")).isEqualTo(4);
+            }
+        }
+    }
+
+    @Test
     @Tag(Effort.NIGHTLY)
     void aReplacementKeepsADamagedStartUntilTheOperatorDeletesIt() throws Exception {
         Map<String, String> settings = nodes.settings("n1");

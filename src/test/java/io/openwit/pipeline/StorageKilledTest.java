@@ -9,6 +9,7 @@ import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Resender;
 import io.openwit.handoff.TestBatches;
+import io.openwit.handoff.WholeAnswers;
 import io.openwit.handoff.flight.FlightResender;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
@@ -35,7 +36,7 @@ class StorageKilledTest {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port()));
             List<BatchId> answered = new ArrayList<>();
             try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-                sender.listen(answered::add, refused -> {});
+                sender.listen(new WholeAnswers(answered::add), refused -> {});
                 send(sender, 0, 1);
                 sender.awaitAnswers();
                 assertThat(answered).hasSize(1);
@@ -52,7 +53,7 @@ class StorageKilledTest {
             answered.clear();
             try (NodeInJvm returned = storage.startAgainInJvm();
                     Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-                sender.listen(answered::add, refused -> {});
+                sender.listen(new WholeAnswers(answered::add), refused -> {});
                 send(sender, 0, BATCHES);
                 sender.awaitAnswers();
 

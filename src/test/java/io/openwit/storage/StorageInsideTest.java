@@ -100,7 +100,7 @@ class StorageInsideTest {
                 Resender delivery =
                         new FlightResender(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
             List<String> refusals = new ArrayList<>();
-            delivery.listen(_ -> {}, refusals::add);
+            delivery.listen(Resender.AnswerListener.NONE, refusals::add);
             Optional<Origin> origin = Optional.of(new Origin(TestBatches.origin(1), 0));
 
             delivery.send(

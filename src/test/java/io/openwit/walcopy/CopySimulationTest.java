@@ -105,7 +105,8 @@ class CopySimulationTest {
                 }
                 case 12, 13 -> world.deliverToStorage(1 + random.nextInt(8));
                 case 14, 15 -> world.deliverToOutput(1 + random.nextInt(8));
-                case 16, 17 -> world.sweeper.step();
+                case 16 -> world.sweeper.step();
+                case 17 -> world.callRoll();
                 case 18 -> world.recover();
                 case 19 -> world.publish();
                 case 20 -> pass();

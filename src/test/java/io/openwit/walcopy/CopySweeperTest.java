@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CopySweeperTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -105,7 +107,7 @@ class CopySweeperTest {
     }
 
     @Test
-    void objectsOfALaterStartAndOfOtherProgramsAreLeftAlone() throws IOException {
+    void objectsThatAreUnreadableOrOfOtherProgramsAreLeftAlone() throws IOException {
         List<String> foreign = List.of("wal/n1/99999999999-0000abcd/000000000001", "wal/n1/notes.txt");
         foreign.forEach(key -> world.bucket.objects.put(key, new byte[1]));
 
@@ -113,7 +115,27 @@ class CopySweeperTest {
         world.run(HOUR);
 
         assertThat(world.bucket.keys()).isEqualTo(foreign);
-        assertThat(world.alarms().get("wal-copy-not-swept")).contains("99999999999-0000abcd belongs to a later start");
+        assertThat(world.alarms().get("wal-copy-damaged")).contains("99999999999-0000abcd");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void undeliveredObjectsThatVanishRaiseAnAlarmUntilTheirRowsAreDelivered(boolean isRestarted) throws IOException {
+        world.output.isAway = true;
+        if (isRestarted) {
+            world.run(MINUTE);
+            world.crash();
+        }
+        world.run(MINUTE);
+        assertThat(world.alarms()).isEmpty();
+
+        world.bucket.objects.clear();
+        world.run(MINUTE);
+        assertThat(world.alarms().get("wal-copy-shared")).contains("objects have vanished");
+
+        world.output.isAway = false;
+        world.run(MINUTE);
+        assertThat(world.alarms()).isEmpty();
     }
 
     @Test

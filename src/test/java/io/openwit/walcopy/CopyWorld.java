@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.cluster.StartEpoch;
 import io.openwit.deadletter.BatchLetter;
+import io.openwit.disk.DiskFile;
 import io.openwit.handoff.Destination;
+import io.openwit.handoff.Skipping;
 import io.openwit.handoff.TestBatches;
+import io.openwit.handoff.WalRange;
 import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
 import io.openwit.ingest.SteppedNode;
@@ -16,6 +19,8 @@ import io.openwit.model.NodeId;
 import io.openwit.model.Outcome;
 import io.openwit.model.TenantId;
 import io.openwit.objects.ObjectUrl;
+import io.openwit.output.OutputDirectory;
+import io.openwit.output.OutputGap;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.Follower;
@@ -23,7 +28,10 @@ import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
+import io.openwit.walcopy.CopyRepair.Skipper;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,10 +49,15 @@ final class CopyWorld implements AutoCloseable {
     static final String OUTPUT = "backend";
 
     private static final Destination ENDPOINT = Destination.parse("handoff=grpc://recipient:9401");
+    private static final Path SKIPPED = Path.of("/n1/skipped");
     private static final int SEGMENT_BYTES = 64 << 10;
 
     final ManualClocks clocks = new ManualClocks();
-    final TestBucket bucket = new TestBucket();
+    final TestBucket bucket;
+
+    /// Has the roll call, apart from the objects and their faults.
+    final TestBucket rolls;
+
     final TestRecipient storage = new TestRecipient();
     final TestRecipient output = new TestRecipient();
     final List<BatchLetter> letters = new ArrayList<>();
@@ -64,9 +77,14 @@ final class CopyWorld implements AutoCloseable {
     CopyFollower copy;
     CopyRecovery recovery;
     CopySweeper sweeper;
+    RollCall roll;
+    boolean isReplaced;
 
     /// The attempts that have begun, and have not reached the bucket yet.
     final List<Runnable> uploads = new ArrayList<>();
+
+    /// Where the group of each batch begins.
+    private final List<Long> writtenAt = new ArrayList<>();
 
     private Follower toStorage;
     private Follower toOutput;
@@ -79,6 +97,17 @@ final class CopyWorld implements AutoCloseable {
     }
 
     CopyWorld(long seed, int segmentBytes) throws IOException {
+        this(seed, segmentBytes, new TestBucket(), new TestBucket());
+    }
+
+    /// Another node with the same name and bucket.
+    CopyWorld twin(long seed) throws IOException {
+        return new CopyWorld(seed, SEGMENT_BYTES, bucket, rolls);
+    }
+
+    private CopyWorld(long seed, int segmentBytes, TestBucket bucket, TestBucket rolls) throws IOException {
+        this.bucket = bucket;
+        this.rolls = rolls;
         random = new Random(seed);
         this.segmentBytes = segmentBytes;
         disk = new SimulatedDisk(seed);
@@ -100,15 +129,47 @@ final class CopyWorld implements AutoCloseable {
         CopyRecipients recipients = new CopyRecipients(
                 List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(toStorage::doneBytes),
                 Map.of(OUTPUT, toOutput::doneBytes));
+        CopyPlace place = new CopyPlace(NODE, wal.epoch(), wal.incarnation());
+        Follower toCopy = wal.follower(CopyFollower.NAME, true);
+        SkippedRanges ofCopy = new SkippedRanges(disk, SKIPPED, toCopy, wal.start());
         copy = new CopyFollower(
-                new CopyPlace(NODE, wal.epoch(), wal.incarnation()), bucket, wal.follower(CopyFollower.NAME, true),
-                recipients, node.node().awaitCopy()::copied, uploads::add, clocks, random, telemetry);
-        recovery = new CopyRecovery(bucket, new Recovering(wal.ends()), Runnable::run, clocks, telemetry);
+                place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks, random,
+                telemetry);
+        SkippedRanges ofStorage = new SkippedRanges(disk, SKIPPED, toStorage, wal.start());
+        SkippedRanges ofOutput = new SkippedRanges(disk, SKIPPED, toOutput, wal.start());
+        listen(toStorage, ofStorage);
+        listen(toOutput, ranges -> {
+            ofOutput.record(ranges);
+            OutputGap.leave(outputFiles(), wal.start(), ranges);
+        });
+        CopyRepair repair = new CopyRepair(
+                place, List.of(new Skipper.Endpoint(ENDPOINT, ofStorage), new Skipper.Output(outputFiles(), ofOutput)),
+                ofCopy, telemetry.alarms());
+        recovery = new CopyRecovery(bucket, new Recovering(wal.ends()), repair, Runnable::run, clocks, telemetry);
+        List<CopyPlace> earlier =
+                wal.ends().keySet().stream().map(each -> new CopyPlace(NODE, each.epoch(), each.incarnation())).toList();
+        roll = new RollCall(
+                rolls, new RollCall.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")), clocks,
+                telemetry.alarms());
         landedSinceNanos = OptionalLong.empty();
         noteLanded();
         sweeper = new CopySweeper(
-                bucket, copy, recovery, wal.durable(), new Grace(KEEP, () -> landedSinceNanos), Runnable::run, clocks,
-                telemetry);
+                bucket, copy, recovery, roll, wal.durable(), new Grace(KEEP, () -> landedSinceNanos), Runnable::run,
+                clocks, telemetry);
+    }
+
+    private static void listen(Follower follower, Skipping.Recorder recorder) {
+        follower.listen((from, to) -> {
+            try {
+                recorder.record(List.of(new WalRange(from, to)));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    OutputDirectory outputFiles() {
+        return OutputDirectory.of(disk, Path.of("/n1"), OUTPUT);
     }
 
     private final class Recovering implements CopyRecovery.Node {
@@ -190,6 +251,7 @@ final class CopyWorld implements AutoCloseable {
     }
 
     SteppedNode.Call write(Batch batch) {
+        writtenAt.add((node.wal().durable().bytes() + 4095) / 4096 * 4096);
         SteppedNode.Call call = node.offer(batch);
         node.stepWriter();
         return call;
@@ -246,6 +308,34 @@ final class CopyWorld implements AutoCloseable {
         follower.commit();
     }
 
+    /// Lets the node read the roll once, and the sweeper hear of it.
+    void readRoll() {
+        clocks.pass(RollCall.READ_NANOS);
+        roll.step();
+        sweeper.step();
+    }
+
+    /// Lets the node wait for the answers of other processes.
+    void callRoll() {
+        for (int i = 0; i <= RollCall.ANSWER_READS + 1; i++) {
+            readRoll();
+        }
+    }
+
+    /// Flips a bit in the rows of a batch in the first segment.
+    ///
+    /// @param index counts the batches from 0
+    void damage(int index) throws IOException {
+        try (DiskFile file = disk.open(Path.of("/n1/wal/000001.wal"))) {
+            // Each batch is a group of its own, and its rows begin within its first 512 bytes.
+            long at = writtenAt.get(index) + 512;
+            ByteBuffer bytes = ByteBuffer.allocate(1);
+            file.read(bytes, at);
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {(byte) (bytes.get(0) ^ 1)})}, 1, at);
+            file.force();
+        }
+    }
+
     void recover() {
         recovery.step();
         noteLanded();
@@ -273,7 +363,9 @@ final class CopyWorld implements AutoCloseable {
     /// Lets time pass while everything works, except that storage publishes nothing.
     void run(Duration time) throws IOException {
         for (long seconds = 0; seconds < time.toSeconds(); seconds += 30) {
-            clocks.passSeconds(30);
+            long next = clocks.monotonicNanos() + Duration.ofSeconds(30).toNanos();
+            callRoll();
+            clocks.pass(next - clocks.monotonicNanos());
             node.stepWriter();
             copyAll();
             deliverToStorage(Integer.MAX_VALUE);
@@ -295,9 +387,13 @@ final class CopyWorld implements AutoCloseable {
     }
 
     Replayed replay(TestBucket store) {
+        return replay(store, NODE);
+    }
+
+    Replayed replay(TestBucket store, ObjectUrl source) {
         Replayed found = new Replayed(new TestRecipient(), new TestRecipient(), new ArrayList<>());
         try {
-            new LostCopy(store, NODE, Runnable::run, clocks).replay(new LostCopy.Ways() {
+            new LostCopy(store, source, Runnable::run, clocks).replay(new LostCopy.Ways() {
                 @Override
                 public Optional<CopyTarget> toEndpoint(Destination endpoint, List<Destination> all) {
                     return Optional.of(found.storage.target((_, _) -> false));

@@ -35,6 +35,7 @@ final class TestBucket implements ObjectStore {
     Runnable afterDeletion = () -> {};
 
     int reads;
+    int puts;
 
     enum Fate {
         DONE,
@@ -61,7 +62,9 @@ final class TestBucket implements ObjectStore {
         assertThat(bytes).hasSize((int) content.bytes());
         Runnable put = () -> {
             byte[] before = objects.put(url.key(), bytes);
-            assertThat(before == null || Arrays.equals(before, bytes)).as("%s keeps its bytes", url).isTrue();
+            puts++;
+            boolean isRoll = url.key().contains("roll-call");
+            assertThat(isRoll || before == null || Arrays.equals(before, bytes)).as("%s keeps its bytes", url).isTrue();
         };
         Fate next = fate.get();
         if (next == Fate.DELAYED) {

@@ -31,7 +31,7 @@ final class TestRecipient implements Resender {
     boolean isAway;
     Predicate<List<String>> refuses = _ -> false;
 
-    private AnswerListener answers = _ -> {};
+    private AnswerListener answers = AnswerListener.NONE;
     private Consumer<String> refusals = _ -> {};
 
     record Taken(BatchId id, Optional<Origin> origin, List<String> rows) {}

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Resender;
+import io.openwit.handoff.WholeAnswers;
 import io.openwit.handoff.flight.FlightResender;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
@@ -146,7 +147,7 @@ class RetentionTest {
             List<String> refused = new ArrayList<>();
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port(), false));
             try (Resender restore = new FlightResender(config, RunningStorage.CLOCKS)) {
-                restore.listen(answered::add, refused::add);
+                restore.listen(new WholeAnswers(answered::add), refused::add);
                 for (int day = 4; day <= 7; day++) {
                     restore.send(BatchId.parse(id(day)), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                             SealedLogs.of("acme", 2, "d" + day, SealedLogs.MIDNIGHT + (day - 1) * DAY));
