@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
 /// | `Failed` and throttled | the same, in requests that the queue's [Throttle] may make smaller |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, after a [SetUpCheck] if `Invalid` |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, but see [SetUpCheck] |
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {

@@ -22,7 +22,7 @@ public sealed interface Reply {
     ///
     /// @param why what happened, and what an operator should check
     /// @param delay the pause that the backend asks for
-    /// @param isUnanswered whether the backend may have the rows: the request may have arrived, and no clear answer came
+    /// @param isUnanswered whether the backend may have the rows: the request may have arrived without a clear answer
     /// @param isThrottled whether a smaller request might pass where this one never does
     record Failed(String why, Optional<Duration> delay, boolean isUnanswered, boolean isThrottled) implements Reply {
         public Failed(String why, Optional<Duration> delay, boolean isUnanswered) {

@@ -28,7 +28,7 @@ final class ExportResponse {
 
     private ExportResponse() {}
 
-    /// @return with the message as the backend has sent it; empty if the body is not an export response
+    /// Empty if the body is not an export response. The message is as the backend has sent it.
     static Optional<Reply.Taken> read(ByteString body) {
         if (body.size() >= AnswerBody.MAX_BYTES) {
             return Optional.empty();

@@ -147,12 +147,13 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
 
     private Reply replyTo(HttpResponse response) {
         HttpHeaders headers = response.headers();
-        if (response.status().codeClass() == HttpStatusClass.REDIRECTION && headers.contains(HttpHeaderNames.LOCATION)) {
+        int status = response.status().code();
+        if (HttpStatusClass.REDIRECTION.contains(status) && headers.contains(HttpHeaderNames.LOCATION)) {
             // The query and the user of an address may be secrets.
             String target = headers.get(HttpHeaderNames.LOCATION).replaceAll("[?#;].*|(?<=//)[^/]*@", "");
-            return replies.ofBareStatus(response.status().code(), "moved to " + target, retryAfter);
+            return replies.ofBareStatus(status, "moved to " + target, retryAfter);
         }
-        return replies.ofHttp(response.status().code(), retryAfter, AnswerBody.unpacked(
+        return replies.ofHttp(status, retryAfter, AnswerBody.unpacked(
                 headers.get(HttpHeaderNames.CONTENT_TYPE, ""),
                 String.join(", ", headers.getAll(HttpHeaderNames.CONTENT_ENCODING)),
                 answerBytes.toByteString()));

@@ -27,6 +27,7 @@ final class Replies {
     private static final String SIZE = "check max_request_bytes";
     private static final String LIMITS = "check the backend's limits";
     private static final String BACKEND = "check the backend";
+    private static final String ADDRESSEE = "check endpoint, headers and the backend";
     private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
 
@@ -152,7 +153,7 @@ final class Replies {
         }
         return body.isPage()
                 ? failed(said(status + " with a web page", body.words()), PATH, false)
-                : failed(said(status + " without an OTLP answer", body.quote()), "check endpoint and the backend", true);
+                : failed(said(status + " without an OTLP answer", body.quote()), ADDRESSEE, true);
     }
 
     /// For a status that normally blames the content.

@@ -117,7 +117,8 @@ class RepliesTest {
     @ValueSource(strings = {
         "OK", "hi", "null", "[]", "{} {}", "{\"success\":false,\"error\":\"invalid api key\"}", "{\"status\":\"ok\"}",
         "{\"checks\":[]}", "{\"partialSuccess\":{},\"error\":{\"code\":7}}", "{\"partialSuccess\":{\"dropped\":7}}",
-        "{\"partialSuccess\":{\"rejectedSpans\":-1}}", "{\"partialSuccess\":{\"rejectedSpans\":1", "{\"partialSuccess\":7}",
+        "{\"partialSuccess\":{\"rejectedSpans\":-1}}", "{\"partialSuccess\":{\"rejectedSpans\":1",
+        "{\"partialSuccess\":7}",
     })
     void anyOtherTextKeepsTheRowsAndIsQuoted(String body) {
         ByteString bytes = ByteString.copyFromUtf8(body);
