@@ -69,7 +69,6 @@ public final class FakeBackend implements AutoCloseable {
     private final List<Request> taken = new CopyOnWriteArrayList<>();
     private final List<Channel> connections = new CopyOnWriteArrayList<>();
     private volatile Function<Request, Answer> answers = _ -> Answer.ok();
-    private volatile Answer toEmptyRequest = Answer.ok();
     private volatile int maxRequestBytes = Integer.MAX_VALUE;
     private volatile int port;
     private Channel listener;
@@ -242,13 +241,8 @@ public final class FakeBackend implements AutoCloseable {
                 usual.maxInFlightBytes(), usual.timeout());
     }
 
-    /// Sets the answer to a request without rows, which is success by default.
-    public FakeBackend answerEmptyRequestsWith(Answer answer) {
-        toEmptyRequest = answer;
-        return this;
-    }
-
-    /// The function is called for one request with rows at a time. It must not block: see [Answer#later].
+    /// The function is called for one request at a time. It must not block: see [Answer#later]. A request without rows
+    /// is always taken, as by the Collector.
     public FakeBackend answerWith(Function<Request, Answer> answers) {
         this.answers = answers;
         return this;
@@ -347,7 +341,7 @@ public final class FakeBackend implements AutoCloseable {
         requests.add(request);
         Answer answer = body.length > maxRequestBytes
                 ? Answer.tooLarge()
-                : request.rows() == 0 ? toEmptyRequest : answers.apply(request);
+                : request.rows() == 0 ? Answer.ok() : answers.apply(request);
         act(request, answer, connection, send);
     }
 
