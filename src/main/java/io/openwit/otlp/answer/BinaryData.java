@@ -32,6 +32,8 @@ public final class BinaryData {
         new Format("zip", 0, "PK\3\4"),
         new Format("bzip2", 4, "1AY&SY"),
         new Format("xz", 0, "\3757zXZ"),
+        new Format("lzma", 0, "]\0\0\200"),
+        new Format("zlib", 0, "x\234"),
         new Format("lz4", 0, "\4\"M\30"),
         new Format("snappy", 0, "\377\6\0\0sNaPpY"),
         new Format("compress", 0, "\37\235"),

@@ -86,18 +86,18 @@ public final class NdjsonTranscoder {
         isUnknownEnvelope = false;
         envelopes.open(text, length);
         int found = 0;
-        boolean hasObjects = false;
+        int texts = 0;
         try {
             for (; findValue(); found++) {
-                hasObjects |= text[at] == '{';
                 String problem = text[at] == '{' ? object(out) : criLine(out);
                 if (!problem.isEmpty()) {
+                    texts += text[at] == '{' ? 0 : 1;
                     reject(problem, result);
                 }
             }
             criLines.finish(out);
             records.close(out);
-            if (!hasObjects && result.rejected() > 0) {
+            if (texts > found / 2) {
                 result.advise("send plain text as text/plain");
             } else if (found == 1 && isUnknownEnvelope) {
                 result.advise("the object was stored as one row: send the objects of its array as lines");

@@ -134,7 +134,7 @@ class HttpBodiesTest {
 
     @Test
     void textThatIsSentAsLinesOfJsonIsToldItsType() throws Exception {
-        post(NDJSON, utf8("GET /a 200\nGET /b 404\n")).is(200, "send plain text as text/plain");
+        post(NDJSON, json("GET /a\nGET /b\n{'msg':'one'}")).is(200, "send plain text as text/plain", "one");
     }
 
     @Test
