@@ -120,6 +120,7 @@ final class SizeLimitedReader {
         with.recordTime(recordNanos);
         with.tenant(tenant);
         with.judgeTimes(!clockSuspect.getAsBoolean());
+        with.clockJump(clocks.jumpNanos());
         with.read(signal, bytes, 0, length, clocks.wallNanos(), reading, result);
         return with.times();
     }

@@ -10,6 +10,7 @@ public final class FakeClocks implements Clocks {
     public static final long START_NANOS = 1_795_478_400_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
+    private volatile long jumpNanos;
     private volatile Fault fault = Fault.NONE;
 
     /// The point at which a clock throws once.
@@ -22,6 +23,11 @@ public final class FakeClocks implements Clocks {
 
     public void advance(Duration by) {
         nanos.addAndGet(by.toNanos());
+    }
+
+    /// Sets the wall clock this far from the right time.
+    public void setWrongBy(Duration jump) {
+        jumpNanos = jump.toNanos();
     }
 
     /// Simulates a bug before a worker reads a request: the wall clock throws once.
@@ -41,7 +47,12 @@ public final class FakeClocks implements Clocks {
             fault = Fault.NEXT_MONOTONIC;
         }
         throwIf(Fault.NEXT_WALL);
-        return START_NANOS + nanos.get();
+        return START_NANOS + nanos.get() + jumpNanos;
+    }
+
+    @Override
+    public long jumpNanos() {
+        return jumpNanos;
     }
 
     @Override

@@ -165,6 +165,18 @@ class OutcomeTest {
     }
 
     @Test
+    void noRowWithTheRightTimeIsRejectedAfterTheClockHasJumped() {
+        at.node().answerBy(batch -> new Accepted(batch.header().rows(), 0, 0, ""));
+        for (int days : new int[] {4_000, -40}) {
+            at.clocks.setWrongBy(Duration.ofDays(days));
+            Call call = at.send(LogsRequest.of(3));
+            at.run();
+
+            assertThat(call.outcome()).as("%s days", days).isEqualTo(new Accepted(3, 0, 0, ""));
+        }
+    }
+
+    @Test
     void aBatchWhoseNodeIsUnavailableIsOfferedAgainAlone() {
         Call call = at.send(LogsRequest.of(2));
         at.run();
