@@ -11,16 +11,19 @@ import java.util.Map;
 
 /// The Postgres tables of the control plane. Thread-safe.
 public final class ControlTables implements ControlStore {
-    /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`.
+    /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`. A lease that ends far
+    /// later than a new one was given while the clock was ahead.
     private static final String LEASE = """
             insert into openwit_control_lease as lease (holder, term, ends_at)
             values (?, ? + 1, clock_timestamp() + ? * interval '1 millisecond')
             on conflict (one) do update
             set holder = excluded.holder,
-                term = case when lease.ends_at > clock_timestamp() and lease.term >= ? then lease.term
+                term = case when lease.holder = excluded.holder and lease.ends_at > clock_timestamp()
+                        and lease.term >= ? then lease.term
                     else greatest(lease.term + 1, excluded.term) end,
                 ends_at = clock_timestamp() + ? * interval '1 millisecond'
-            where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()""";
+            where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()
+               or lease.ends_at > excluded.ends_at + interval '1 minute'""";
 
     private final MetadataDatabase database;
     private final DrainTables drains;

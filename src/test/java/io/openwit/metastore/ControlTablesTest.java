@@ -82,6 +82,16 @@ class ControlTablesTest {
     }
 
     @Test
+    void aLeaseFromAClockThatWasAheadGoesToTheNextCandidateInANewTerm() throws Exception {
+        Lease wrong = tables.lease("killed", 0, Duration.ofDays(40));
+
+        Lease next = tables.lease("next", 0, Duration.ofMillis(1));
+
+        assertThat(next.term()).isEqualTo(wrong.term() + 1);
+        tables.release("next");
+    }
+
+    @Test
     void aPausedLeaderIsReplacedAndItsLatePlanIsIgnored() throws Exception {
         List<ControlPlane> planes = List.of(plane("a"), plane("b"), plane("c"));
         await().atMost(Duration.ofSeconds(30)).until(() -> {

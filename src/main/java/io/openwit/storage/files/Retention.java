@@ -20,19 +20,25 @@ import java.util.logging.Logger;
 /// off. Only the thread `storage-keeper` changes that; every thread may ask.
 ///
 /// The wall clock is trusted after it has advanced with the monotonic clock for ten minutes. Before that, and after a
-/// jump, no further days are dropped or refused. Days that have been dropped stay refused. They are forced to the file
-/// `retention` before any Parquet file is deleted, unless the disk is full.
+/// jump, no further days are dropped or refused. A clock that has skipped a whole day needs six hours. Days that have
+/// been dropped stay refused, unless the clock goes back. They are forced to the file `retention` before any Parquet
+/// file is deleted, unless the disk is full.
 public final class Retention {
     public static final long TRUST_NANOS = 600_000_000_000L;
 
     private static final Logger LOG = Logger.getLogger(Retention.class.getName());
     private static final String KIND = "retention";
     private static final long MAX_JUMP_NANOS = 300_000_000_000L;
+
+    /// A long stop looks like a clock that is days ahead, so the operator gets this long to correct the clock.
+    private static final long TRUST_AFTER_LEAP_NANOS = 36 * TRUST_NANOS;
+
     private static final int SECTOR_BYTES = 512;
 
     private final Disk disk;
     private final Path file;
     private final RetentionDays days;
+    private final boolean isLimited;
     private final Clocks clocks;
     private long wallNanos;
     private long monotonicNanos;
@@ -41,13 +47,14 @@ public final class Retention {
     private volatile DroppedDays dropped;
     private volatile LocalDate deletedBefore = LocalDate.MIN;
 
-    private Retention(Disk disk, Path file, RetentionDays days, Clocks clocks, DroppedDays dropped) {
+    private Retention(Disk disk, Path file, RetentionConfig config, Clocks clocks, DroppedDays dropped) {
         this.disk = disk;
         this.file = file;
-        this.days = days;
+        this.days = config.days();
+        this.isLimited = !days.isUnlimited() || config.limitsSize();
         this.clocks = clocks;
-        this.dropped = dropped;
         this.wallNanos = clocks.wallNanos();
+        this.dropped = untrusted(dropped, LandedBatch.dayOf(wallNanos));
         this.monotonicNanos = clocks.monotonicNanos();
         this.steadySinceNanos = monotonicNanos;
     }
@@ -63,8 +70,8 @@ public final class Retention {
                 .readOrKeep(file, KIND, lines -> DroppedDays.parse(lines, config.days().general()),
                         "dropped days are taken again until retention drops them anew")
                 .orElse(DroppedDays.NONE);
-        Retention retention = new Retention(layout.disk(), file, config.days(), clocks, saved.under(config));
-        retention.isSaved = retention.dropped.equals(saved);
+        Retention retention = new Retention(layout.disk(), file, config, clocks, saved.under(config));
+        retention.isSaved = !retention.isLimited || retention.dropped.equals(saved);
         return retention;
     }
 
@@ -127,7 +134,19 @@ public final class Retention {
         }
         wallNanos = wall;
         monotonicNanos = monotonic;
-        change(steadyPeriods() == 0 ? dropped : dropped.asOf(LandedBatch.dayOf(wall), days));
+        // A jump ahead is not followed before the next start, however long it lasts.
+        LocalDate today = LandedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos()));
+        boolean hasLeapt = today.isAfter(dropped.today().plusDays(1));
+        boolean isTrusted = monotonic - steadySinceNanos >= (hasLeapt ? TRUST_AFTER_LEAP_NANOS : TRUST_NANOS);
+        change(isTrusted ? dropped.asOf(today, days) : untrusted(dropped, today));
+    }
+
+    /// A clock that is not trusted drops nothing. It gives a new storage its first day, and takes back what a clock
+    /// that was ahead has dropped, so that current rows are not refused.
+    private static DroppedDays untrusted(DroppedDays dropped, LocalDate today) {
+        return dropped.today().equals(LocalDate.EPOCH) || today.isBefore(dropped.today())
+                ? dropped.asOf(today, dropped.days())
+                : dropped;
     }
 
     /// Drops days because of a size limit.
@@ -145,7 +164,7 @@ public final class Retention {
 
     private void change(DroppedDays next) throws IOException {
         boolean isNew = !next.equals(dropped);
-        if (!isSaved || (isNew && !(next.isEmpty() && dropped.isEmpty()))) {
+        if (!isSaved || (isNew && isLimited)) {
             isSaved = save(CheckedText.encode(KIND, next.lines()));
         }
         if (isNew) {

@@ -40,7 +40,7 @@ class TenantRetentionTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId GLOBEX = new TenantId("globex");
 
-    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + 5_000 * DAY + DAY / 4);
+    private TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + 5_000 * DAY + DAY / 4);
     private final List<Rows> sent = new ArrayList<>();
     private SimulatedDisk disk = new SimulatedDisk(1);
     private SteppedStore process;
@@ -275,6 +275,37 @@ class TenantRetentionTest {
         clocks.advanceMillis(Duration.ofDays(3).toMillis());
         keepFor(5);
         assertThat(process.alarms()).isEmpty();
+    }
+
+    @Test
+    void hoursWithAClockThatIsWeeksAheadDropNoDay() throws Exception {
+        restart(days(7, Map.of()));
+        store(ACME, 0, 5);
+        long right = clocks.wallNanos();
+
+        clocks = new TestClocks(right + 40 * DAY);
+        restart(days(7, Map.of()));
+        keepFor(350);
+        clocks = new TestClocks(right);
+        restart(days(7, Map.of()));
+
+        assertThat(ages(ACME)).containsExactly(0L, 5L);
+    }
+
+    @Test
+    void aLongStopDropsItsDaysAfterSixHoursAndACorrectedClockRefusesNoCurrentRow() throws Exception {
+        restart(days(7, Map.of()));
+        store(ACME, 0);
+        long first = clocks.wallNanos();
+        clocks = new TestClocks(first + 40 * DAY);
+        restart(days(7, Map.of()));
+
+        keepFor(370);
+        assertThat(ages(ACME)).isEmpty();
+
+        clocks = new TestClocks(first + DAY);
+        restart(days(7, Map.of()));
+        store(ACME, 0);
     }
 
     @Test
