@@ -1,6 +1,7 @@
 package io.openwit.lake;
 
 import io.openwit.metastore.MetadataDatabase;
+import io.openwit.model.Clocks;
 import io.openwit.objects.ObjectStore;
 import java.io.IOException;
 import java.sql.Connection;
@@ -34,8 +35,9 @@ final class Catalogs {
 
     private Catalogs() {}
 
-    static LakeTables.OpenCatalog open(LakeConfig config, ObjectStore objects, MetadataDatabase database) {
-        FileIO files = new ObjectFiles(objects);
+    static LakeTables.OpenCatalog open(
+            LakeConfig config, ObjectStore objects, MetadataDatabase database, Clocks clocks) {
+        FileIO files = new ObjectFiles(objects, json -> FutureTimes.corrected(json, clocks.wallNanos() / 1_000_000));
         Map<String, String> properties = new HashMap<>();
         properties.put(CatalogProperties.METRICS_REPORTER_IMPL, SilentReporter.class.getName());
         if (config.catalog().isPresent()) {

@@ -47,6 +47,7 @@ public final class Committer implements Stepper {
     private final LakeMetrics metrics;
     private final Wakeup wakeup = new Wakeup();
     private final Map<Signal, Long> dueNanos = new EnumMap<>(Signal.class);
+    private SoleWriter soleWriter;
     private long renewNanos;
     private volatile long leaseEndNanos;
 
@@ -55,6 +56,7 @@ public final class Committer implements Stepper {
         this.lake = lake;
         this.clocks = clocks;
         candidate = lake.node() + "." + Long.toHexString(random.nextLong());
+        soleWriter = new SoleWriter(lake, candidate);
         alarms = telemetry.alarms();
         metrics = telemetry.metrics().lake;
         renewNanos = clocks.monotonicNanos();
@@ -93,21 +95,23 @@ public final class Committer implements Stepper {
         try {
             boolean isHeld = lake.ledger().lease(candidate, LEASE);
             leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
-            alarms.clear(Alarm.LAKE_COMMIT_FAILED);
-            if (!isHeld) {
+            if (isHeld) {
+                soleWriter.look();
+            } else {
                 handOver();
             }
+            alarms.clear(Alarm.LAKE_COMMIT_FAILED);
         } catch (IOException e) {
-            alarms.raise(Alarm.LAKE_COMMIT_FAILED, "the lease cannot be asked for: " + e.getMessage());
+            alarms.raise(Alarm.LAKE_COMMIT_FAILED, "the lease or the warehouse is out of reach: " + e.getMessage());
         }
     }
 
     /// What another node commits is no longer this node's to report.
     private void handOver() {
         dueNanos.clear();
+        soleWriter = new SoleWriter(lake, candidate);
         for (Signal signal : Signal.values()) {
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
-            alarms.clear(Alarm.LAKE_SET_BACK, signal.label());
             metrics.uncommittedFiles.remove(signal.label());
         }
     }
@@ -117,10 +121,10 @@ public final class Committer implements Stepper {
         try {
             boolean isBehind = commit(signal);
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
-            alarms.clear(Alarm.LAKE_SET_BACK, signal.label());
             return isBehind ? Duration.ZERO : lake.config().commitEvery();
         } catch (LakeSetBackException e) {
-            alarms.raise(Alarm.LAKE_SET_BACK, signal.label(), String.valueOf(e.getMessage()));
+            // Each node raises the alarm when it finds the note in the ledger.
+            alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
             if (!e.isNoted()) {
                 stopAllNodes(e);
             }

@@ -18,6 +18,6 @@ public record Lake(
         PostgresLedger ledger = new PostgresLedger(database, config.toString());
         return new Lake(
                 node, config, objects, ledger, new PostgresQueryLedger(ledger),
-                new LakeTables(config, () -> Catalogs.open(config, objects, database), objects, clocks));
+                new LakeTables(config, () -> Catalogs.open(config, objects, database, clocks), objects, clocks));
     }
 }

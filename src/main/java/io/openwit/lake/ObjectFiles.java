@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.apache.iceberg.TableMetadataParser;
 import org.apache.iceberg.exceptions.NotFoundException;
@@ -34,6 +35,7 @@ public final class ObjectFiles implements FileIO {
     private static final int MAX_PARSED = 64;
 
     private final ObjectStore objects;
+    private final UnaryOperator<byte[]> correction;
 
     /// The CRC-32C of each `*.metadata.json` that [#checkMetadata] has passed, so that it parses a version only once.
     private final Set<Long> parsed = ConcurrentHashMap.newKeySet();
@@ -47,7 +49,13 @@ public final class ObjectFiles implements FileIO {
     }
 
     public ObjectFiles(ObjectStore objects) {
+        this(objects, UnaryOperator.identity());
+    }
+
+    /// @param correction changes the content of each `*.metadata.json` that is read
+    ObjectFiles(ObjectStore objects, UnaryOperator<byte[]> correction) {
         this.objects = objects;
+        this.correction = correction;
     }
 
     @Override
@@ -141,6 +149,7 @@ public final class ObjectFiles implements FileIO {
                     AvroBlocks.check(location, bytes);
                 } else if (location.endsWith(VersionHint.METADATA_SUFFIX)) {
                     checkMetadata(location, bytes);
+                    bytes = correction.apply(bytes);
                 }
                 length = OptionalLong.of(bytes.length);
                 return new Downloaded(ByteBuffer.wrap(bytes));

@@ -24,8 +24,8 @@ import org.apache.iceberg.io.InputFile;
 public record VersionHint(String name) {
     static final String METADATA_SUFFIX = ".metadata.json";
 
-    /// Iceberg's own names. The REST specification prescribes none, and Nessie gives every file the number 0.
-    private static final Pattern NUMBERED = Pattern.compile("([0-9]{5,18})-\\p{XDigit}{8}-.*");
+    /// Iceberg's own names. Other catalogs give every file the number 0, or use a UUID, which may begin with 8 digits.
+    private static final Pattern NUMBERED = Pattern.compile("([0-9]{5,7})-.*");
 
     static VersionHint ofMetadata(String location) {
         String file = location.substring(location.lastIndexOf('/') + 1);

@@ -63,7 +63,7 @@ record LossTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchi
         Destination to = destination(loss.subject());
         StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + tally.rows()
                 + " rows that it had acknowledged to this node, probably because it started with an empty or older"
-                + " disk (" + tally.details() + ")");
+                + " disk, or without its lake.warehouse (" + tally.details() + ")");
         if (!loss.hasBeginning()) {
             text.append("; Postgres lists no earlier batch, so older rows would be missing too");
         }

@@ -166,7 +166,7 @@ final class StorageComponent {
     }
 
     ConsolePage repairPage(Lake lake) {
-        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads());
+        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
         return _ -> {
             // This node may not have noticed the restore yet.
             storage.lakeWatch().ifPresent(LakeWatch::round);

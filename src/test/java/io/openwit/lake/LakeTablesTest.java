@@ -34,7 +34,8 @@ class LakeTablesTest {
                         throw new IOException("the bucket is away");
                     });
             LakeTables tables = new LakeTables(
-                    lake.config, () -> Catalogs.open(lake.config, away, lake.database), away, RunningStorage.CLOCKS);
+                    lake.config, () -> Catalogs.open(lake.config, away, lake.database, RunningStorage.CLOCKS), away,
+                    RunningStorage.CLOCKS);
 
             assertThatThrownBy(() -> tables.load(Signal.LOGS))
                     .isExactlyInstanceOf(IOException.class)

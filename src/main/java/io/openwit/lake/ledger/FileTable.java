@@ -83,7 +83,8 @@ final class FileTable {
     void prune(Signal signal, long mark, Duration keep) throws SQLException {
         Statements.update(connection, """
                 update openwit_lake_files set committed_at = clock_timestamp()
-                where signal = ? and number <= ? and committed_at is null""", signal.label(), mark);
+                where signal = ? and number <= ? and (committed_at is null or committed_at > clock_timestamp())""",
+                signal.label(), mark);
         Statements.update(connection, PRUNE, signal.label(), mark, keep.toMillis());
     }
 }

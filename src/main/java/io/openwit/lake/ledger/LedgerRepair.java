@@ -32,6 +32,9 @@ public final class LedgerRepair {
                 set_back = coalesce(set_back, ?)
             returning repaired""";
 
+    /// More than the publishes that may have waited for their commit.
+    private static final long MAX_UNCOMMITTED = 10_000_000;
+
     private final PostgresLedger ledger;
     private final long number;
 
@@ -64,6 +67,11 @@ public final class LedgerRepair {
     /// Above all earlier publishes, and below all later ones.
     public long number() {
         return number;
+    }
+
+    /// Lets the next repair begin above a table's mark, which an earlier repair has taken from a clock that was ahead.
+    public void raiseCounterAbove(long mark) throws IOException {
+        var _ = locked(connection -> update(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED));
     }
 
     /// Fails if a later repair has begun.

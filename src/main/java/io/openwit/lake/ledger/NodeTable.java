@@ -22,14 +22,15 @@ public final class NodeTable {
             values (?, now(), now(), now() - ? * interval '1 millisecond')
             on conflict (node) do update set seen_at = now(), published_until = excluded.published_until,
                 heard_since = case when known.seen_at > now() - ? * interval '1 millisecond'
-                                   then known.heard_since else now() end""";
+                                   then least(known.heard_since, now()) else now() end""";
 
     /// After an outage of Postgres all nodes seem silent, so only a node that was heard all the time can tell.
+    /// A report from the future was made before the clock was corrected.
     private static final String OTHERS = """
             with asked (node, since) as (select ?::text, now() - ? * interval '1 millisecond')
             select ceil(1000 * extract(epoch from clock_timestamp() - min(published_until)))::bigint
             from openwit_lake_nodes other, asked
-            where other.node <> asked.node and (other.seen_at > since or not exists (
+            where other.node <> asked.node and (other.seen_at between since and clock_timestamp() or not exists (
                 select from openwit_lake_nodes own
                 where own.node = asked.node and own.heard_since <= since and own.seen_at > since))""";
 

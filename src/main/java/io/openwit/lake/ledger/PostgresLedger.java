@@ -23,12 +23,14 @@ import java.util.Set;
 public final class PostgresLedger implements Ledger {
     private static final String CREATE = MetadataDatabase.script("/db/lake.sql");
 
-    /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`.
+    /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`. A lease that ends far
+    /// later than a new one was given while the clock was ahead.
     private static final String LEASE = """
             insert into openwit_lake_lease as lease (holder, ends_at)
             values (?, clock_timestamp() + ? * interval '1 millisecond')
             on conflict (one) do update set holder = excluded.holder, ends_at = excluded.ends_at
-            where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()""";
+            where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()
+               or lease.ends_at > excluded.ends_at + interval '1 minute'""";
 
     private static final String UNDEFINED_TABLE = "42P01";
 
@@ -62,6 +64,11 @@ public final class PostgresLedger implements Ledger {
                 }
                 update(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name);
             }
+            // An installation that has only run into the lake of another one may move to a lake of its own.
+            String unused = "select name from openwit_lake where name <> ? and number = 0 and set_back is not null";
+            if (value(connection, String.class, unused + " for update", name).isPresent() && hasNoTables(connection)) {
+                update(connection, "update openwit_lake set name = ?, set_back = null", name);
+            }
             return value(connection, String.class, "select name from openwit_lake").orElse("no lake");
         });
         if (!found.equals(name)) {
@@ -69,6 +76,11 @@ public final class PostgresLedger implements Ledger {
                     + ", not of " + name + ": correct lake.warehouse and lake.namespace, or use another database");
         }
         isPrepared = true;
+    }
+
+    private static boolean hasNoTables(Connection connection) throws SQLException {
+        return value(connection, String.class, "select to_regclass('iceberg_tables')::text").isEmpty()
+                || value(connection, String.class, "select table_name from iceberg_tables limit 1").isEmpty();
     }
 
     @Override
@@ -132,6 +144,12 @@ public final class PostgresLedger implements Ledger {
     @Override
     public boolean lease(String candidate, Duration length) throws IOException {
         return transaction(connection -> update(connection, LEASE, candidate, length.toMillis()) == 1);
+    }
+
+    /// Empty while the lease is free.
+    public Optional<String> leaseHolder() throws IOException {
+        return transaction(connection ->
+                value(connection, String.class, "select holder from openwit_lake_lease where ends_at > now()"));
     }
 
     @Override

@@ -27,7 +27,7 @@ record PostgresPeerTable(PostgresLedger ledger) implements PeerTable {
 
     @Override
     public void forget(Duration silence) throws IOException {
-        update("delete from openwit_lake_peers where seen_at <= clock_timestamp() - ? * interval '1 millisecond'",
+        update("delete from openwit_lake_peers where 1000 * abs(extract(epoch from clock_timestamp() - seen_at)) >= ?",
                 silence.toMillis());
     }
 

@@ -1,6 +1,7 @@
 package io.openwit.lake.maintenance;
 
 import io.openwit.lake.LakeTable;
+import io.openwit.lake.SoleWriter;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectContent;
 import io.openwit.objects.ObjectStore;
@@ -36,6 +37,8 @@ final class Orphans {
         if (!Sweep.isAllowed(table)) {
             return false;
         }
+        // The ledger of another installation may list objects that look like orphans.
+        SoleWriter.check(upkeep.lake());
         Instant limit = Collections.min(List.of(upkeep.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
         UrlFilter named = new UrlFilter(upkeep.random().nextLong());

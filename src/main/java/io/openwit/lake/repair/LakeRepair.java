@@ -2,6 +2,8 @@ package io.openwit.lake.repair;
 
 import io.openwit.disk.DamagedFileException;
 import io.openwit.lake.Lake;
+import io.openwit.lake.LakeTables;
+import io.openwit.lake.SoleWriter;
 import io.openwit.lake.TableRepair;
 import io.openwit.lake.VersionHint;
 import io.openwit.lake.ledger.LakeSetBackException;
@@ -9,6 +11,7 @@ import io.openwit.lake.ledger.LedgerRepair;
 import io.openwit.lake.ledger.LedgerRepair.ListedFile;
 import io.openwit.lake.ledger.PostgresLedger;
 import io.openwit.model.BatchId;
+import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
@@ -43,6 +46,7 @@ public final class LakeRepair {
     private final PostgresLedger ledger;
     private final BatchColumn column;
     private final Executor threads;
+    private final Clocks clocks;
     private final ReentrantLock running = new ReentrantLock();
 
     /// What a call has done and found.
@@ -62,21 +66,27 @@ public final class LakeRepair {
 
     /// @param lake has its ledger in Postgres
     /// @param threads download footers
-    public LakeRepair(Lake lake, BatchColumn column, Executor threads) {
+    public LakeRepair(Lake lake, BatchColumn column, Executor threads, Clocks clocks) {
         this.lake = lake;
         this.column = column;
         this.threads = threads;
+        this.clocks = clocks;
         ledger = (PostgresLedger) lake.ledger();
     }
 
     /// Changes nothing in a lake that is not set back, and then only tells what is still lost since the last repair.
+    /// Refuses while another installation writes to the lake.
     public Result run() throws IOException {
         if (!running.tryLock()) {
             throw new IOException("a repair is running on this node; try again when it has finished");
         }
         try {
             Optional<String> finding = findSetBack();
-            Optional<Changes> changes = finding.isPresent() ? Optional.of(repair(finding.get())) : Optional.empty();
+            Optional<Changes> changes = Optional.empty();
+            if (finding.isPresent()) {
+                SoleWriter.await(lake, ledger, clocks);
+                changes = Optional.of(repair(finding.get(), new ArrayList<>()));
+            }
             Optional<Instant> repaired = LedgerRepair.last(ledger);
             if (repaired.isEmpty()) {
                 return new Result(changes, 0, Optional.empty());
@@ -104,10 +114,10 @@ public final class LakeRepair {
         }
     }
 
-    private Changes repair(String finding) throws IOException {
+    /// @param registered gets the tables that are registered
+    private Changes repair(String finding, List<Signal> registered) throws IOException {
         LedgerRepair repair = LedgerRepair.begin(ledger, finding);
         LOG.info("lake repair begun: number=" + repair.number() + " finding=" + finding);
-        List<Signal> registered = new ArrayList<>();
         long tableFiles = 0;
         for (Signal signal : Signal.values()) {
             TableRepair table = new TableRepair(lake, signal);
@@ -116,6 +126,11 @@ public final class LakeRepair {
             if (hint.isPresent()) {
                 table.register(hint.get());
                 registered.add(signal);
+            }
+            long mark = LakeTables.checked(lake.tables().load(signal)::mark);
+            if (mark >= repair.number()) {
+                repair.raiseCounterAbove(mark);
+                return repair(finding, registered);
             }
             long files = new TableClaims(lake.objects(), repair, column, threads).rebuild(table.fence(repair.number()));
             LOG.info("claims rebuilt: table=" + signal.label() + " files=" + files);

@@ -1,8 +1,8 @@
 package io.openwit.storage.lake;
 
 import io.openwit.lake.Lake;
+import io.openwit.lake.SoleWriter;
 import io.openwit.lake.ledger.LakeSetBackException;
-import io.openwit.lake.ledger.Ledger;
 import io.openwit.lake.ledger.NodeTable;
 import io.openwit.lake.ledger.PostgresLedger;
 import io.openwit.model.BatchId;
@@ -44,7 +44,7 @@ public final class LakeWatch implements Stepper, PublishedBatches {
     private static final String SUBJECT = "ledger";
 
     private final Store store;
-    private final Ledger ledger;
+    private final Lake lake;
     private final NodeTable nodes;
     private final LastPublish last;
     private final long startNanos;
@@ -67,7 +67,7 @@ public final class LakeWatch implements Stepper, PublishedBatches {
     /// Empty if the ledger is not in Postgres. Call this before batches land.
     public static Optional<LakeWatch> of(Store store, Lake lake, LakeConversion conversion) {
         return lake.ledger() instanceof PostgresLedger ledger
-                ? Optional.of(new LakeWatch(store, ledger, new NodeTable(ledger, lake.node()), conversion.last()))
+                ? Optional.of(new LakeWatch(store, lake, new NodeTable(ledger, lake.node()), conversion.last()))
                 : Optional.empty();
     }
 
@@ -80,9 +80,9 @@ public final class LakeWatch implements Stepper, PublishedBatches {
         }
     }
 
-    private LakeWatch(Store store, Ledger ledger, NodeTable nodes, LastPublish last) {
+    private LakeWatch(Store store, Lake lake, NodeTable nodes, LastPublish last) {
         this.store = store;
-        this.ledger = ledger;
+        this.lake = lake;
         this.nodes = nodes;
         this.last = last;
         startNanos = store.clocks.monotonicNanos();
@@ -115,12 +115,22 @@ public final class LakeWatch implements Stepper, PublishedBatches {
             store.telemetry.alarms().clear(Alarm.LAKE_SET_BACK, SUBJECT);
             afterReport.run();
         } catch (LakeSetBackException e) {
-            store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT,
-                    e.getMessage() + "; run `openwit lake repair`");
+            store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT, adviceFor(e));
         } catch (IOException e) {
             // The committer of each node raises the alarm of this outage.
             LOG.log(Level.FINE, "this node reports to the ledger later: {0}", e.getMessage());
         }
+    }
+
+    private String adviceFor(LakeSetBackException finding) {
+        try {
+            if (SoleWriter.isShared(lake)) {
+                return SoleWriter.finding(lake);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "this node looks for another installation later: {0}", e.getMessage());
+        }
+        return finding.getMessage() + "; run `openwit lake repair`, unless another installation uses this lake";
     }
 
     private Duration unpublished() {
@@ -134,7 +144,7 @@ public final class LakeWatch implements Stepper, PublishedBatches {
 
     @Override
     public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
-        return names.isEmpty() ? Set.of() : ledger.claimed(names);
+        return names.isEmpty() ? Set.of() : lake.ledger().claimed(names);
     }
 
     /// It looks in the order in which batches move: other nodes, this node, the claims.

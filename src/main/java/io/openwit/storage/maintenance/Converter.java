@@ -96,9 +96,12 @@ public final class Converter implements Stepper {
             store.telemetry.alarms().clear(raised);
             raised = alarm;
         }
-        store.telemetry.alarms().raise(alarm, landing.file() + ": " + e.getClass().getSimpleName() + ": "
-                + OneLine.of(String.valueOf(e.getMessage())) + "; retrying every " + conversion.pause().toSeconds()
-                + " s");
+        // The watch of the lake raises this alarm, with its cause and its remedy.
+        if (alarm != Alarm.LAKE_SET_BACK) {
+            store.telemetry.alarms().raise(alarm, landing.file() + ": " + e.getClass().getSimpleName() + ": "
+                    + OneLine.of(String.valueOf(e.getMessage())) + "; retrying every " + conversion.pause().toSeconds()
+                    + " s");
+        }
     }
 
     @Override

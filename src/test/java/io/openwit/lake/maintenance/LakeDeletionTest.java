@@ -143,6 +143,18 @@ class LakeDeletionTest {
     }
 
     @Test
+    void noOrphanIsDeletedWhileAnotherInstallationWritesToTheLake() throws IOException {
+        mergeTwo();
+        Path ofOther = stray("data/other.parquet");
+        lake.age(ORPHANED);
+        Files.writeString(lake.logs.resolveSibling("committer"), "s2.5e0f93aa shared");
+
+        assertThatThrownBy(node::deleteOrphans).hasMessageContaining("another installation");
+
+        assertThat(ofOther).exists();
+    }
+
+    @Test
     void twoMaintainersExpireTheSameSnapshots() throws IOException {
         mergeTwo();
         lake.pass(EXPIRED);

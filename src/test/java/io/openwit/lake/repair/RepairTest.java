@@ -305,7 +305,7 @@ class RepairTest {
     }
 
     private LakeRepair.Result repair(Lake through) throws IOException {
-        return new LakeRepair(through, first.node.foreignBatches(), Runnable::run).run();
+        return new LakeRepair(through, first.node.foreignBatches(), Runnable::run, RunningStorage.CLOCKS).run();
     }
 
     private long rows() throws IOException {
