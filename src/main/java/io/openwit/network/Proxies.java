@@ -63,11 +63,12 @@ public final class Proxies {
         return (usesTls ? secure : plain).filter(_ -> direct.stream().noneMatch(entry -> covers(entry, name, port)));
     }
 
-    /// @param url begins with `http://` or `https://`
+    /// As [#forHttp], for a URL that begins with `http://` or `https://`.
     public Optional<Via> forUrl(URI url) {
         boolean usesTls = "https".equalsIgnoreCase(url.getScheme());
         int portOfScheme = usesTls ? 443 : 80;
-        return forHttp(String.valueOf(Hosts.of(url)), Hosts.portOf(url) < 0 ? portOfScheme : Hosts.portOf(url), usesTls);
+        int port = Hosts.portOf(url) < 0 ? portOfScheme : Hosts.portOf(url);
+        return forHttp(String.valueOf(Hosts.of(url)), port, usesTls);
     }
 
     /// Other gRPC clients follow `HTTPS_PROXY` without TLS too, so that variable stands in for a missing `HTTP_PROXY`.

@@ -1,9 +1,10 @@
 package io.openwit.objects;
 
+import io.openwit.network.Hosts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,31 +16,29 @@ import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.SdkSystemSetting;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.core.retry.RetryMode;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.profiles.ProfileFileSupplier;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /// Objects in S3, or in a store with its API.
 final class Buckets implements ObjectStore {
     private static final Logger LOG = Logger.getLogger(Buckets.class.getName());
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(20);
 
     /// For all attempts of a request together.
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
@@ -54,6 +53,9 @@ final class Buckets implements ObjectStore {
 
     /// Null until its first use, because the SDK takes a second to load.
     private @Nullable S3Client client;
+
+    /// Null until the client is made.
+    private volatile @Nullable BucketKeys keys;
 
     Buckets(BucketConfig config) {
         this.config = config;
@@ -134,8 +136,16 @@ final class Buckets implements ObjectStore {
     @Override
     public OptionalLong size(ObjectUrl url) throws IOException {
         try {
-            return OptionalLong.of(call("read", url, s3 -> s3.headObject(
-                    head -> head.bucket(url.bucket()).key(url.key()))).contentLength());
+            return OptionalLong.of(call("read", url, s3 -> {
+                try {
+                    return s3.headObject(head -> head.bucket(url.bucket()).key(url.key())).contentLength();
+                } catch (NoSuchKeyException _) {
+                    // An answer to HEAD has no body that says whether its 404 comes from the store.
+                    var found = s3.getObject(get -> get.bucket(url.bucket()).key(url.key()));
+                    found.abort();
+                    return found.response().contentLength();
+                }
+            }));
         } catch (NoSuchFileException _) {
             return OptionalLong.empty();
         }
@@ -183,7 +193,10 @@ final class Buckets implements ObjectStore {
         try {
             return call.apply(client());
         } catch (S3Exception e) {
-            throw BucketErrors.ofAnswer(failure, url, e);
+            if (e instanceof NoSuchKeyException && (done.equals("read") || done.equals("deleted"))) {
+                throw new NoSuchFileException(url.toString());
+            }
+            throw BucketErrors.ofAnswer(failure, config, e, Objects.requireNonNull(keys));
         } catch (SdkException | UncheckedIOException | IllegalArgumentException | IllegalStateException e) {
             throw BucketErrors.withoutAnswer(failure, config, e);
         }
@@ -191,14 +204,16 @@ final class Buckets implements ObjectStore {
 
     private synchronized S3Client client() {
         if (client == null) {
+            SdkConnections.install();
+            keys = new BucketKeys(config.credentialsFile());
             S3ClientBuilder builder = S3Client.builder()
-                    .httpClient(httpClient())
-                    .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT).retryStrategy(RetryMode.STANDARD))
+                    .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT).retryStrategy(RetryMode.STANDARD)
+                            .addExecutionInterceptor(new BucketErrors.ForeignText()))
                     // Several stores with the API of S3 do not understand chunks with signatures.
                     .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                     .forcePathStyle(config.pathStyle())
-                    .credentialsProvider(credentials());
-            config.endpoint().ifPresent(builder::endpointOverride);
+                    .credentialsProvider(keys);
+            config.endpoint().ifPresent(endpoint -> pointTo(endpoint, builder));
             config.region().map(Region::of)
                     .or(() -> config.endpoint().map(_ -> Region.US_EAST_1))
                     .ifPresent(builder::region);
@@ -207,34 +222,30 @@ final class Buckets implements ObjectStore {
         return client;
     }
 
-    /// Only the SDK's own connections follow a proxy of the environment, so they are used if there is one. The result
-    /// holds nothing that would have to be closed.
-    private static SdkHttpClient httpClient() {
-        if (ProxyConfiguration.builder().build().host() != null) {
-            return UrlConnectionHttpClient.builder()
-                    .connectionTimeout(CONNECT_TIMEOUT)
-                    .socketTimeout(SILENCE_TIMEOUT)
-                    .build();
+    private static void pointTo(URI endpoint, S3ClientBuilder builder) {
+        // Several stores refuse the optional checksums. A bucket with Object Lock needs them, so the variable counts.
+        if (SdkSystemSetting.AWS_REQUEST_CHECKSUM_CALCULATION.getStringValue().isEmpty()) {
+            builder.requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED);
         }
-        return UrlConnectionHttpClient.create(uri -> {
-            try {
-                HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
-                connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
-                connection.setReadTimeout((int) SILENCE_TIMEOUT.toMillis());
-                return new BufferedConnection(connection);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+        builder.responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
+        if (endpoint.getHost() != null) {
+            builder.endpointOverride(endpoint);
+        } else {
+            // The SDK puts no bucket before a host that an interceptor has set, so the path must name the bucket.
+            builder.endpointOverride(Hosts.replaced(endpoint, "stand-in.invalid"))
+                    .forcePathStyle(true)
+                    .overrideConfiguration(builder.overrideConfiguration().toBuilder()
+                            .addExecutionInterceptor(new TrueHost(String.valueOf(Hosts.of(endpoint))))
+                            .build());
+        }
     }
 
-    private AwsCredentialsProvider credentials() {
-        return config.credentialsFile()
-                .<AwsCredentialsProvider>map(file -> ProfileCredentialsProvider.builder()
-                        .profileFile(ProfileFileSupplier.reloadWhenModified(file, ProfileFile.Type.CREDENTIALS))
-                        .profileName("default")
-                        .build())
-                .orElseGet(() -> DefaultCredentialsProvider.builder().build());
+    /// Gives a request a host that the SDK refuses in an endpoint, before the request is signed.
+    private record TrueHost(String host) implements ExecutionInterceptor {
+        @Override
+        public SdkHttpRequest modifyHttpRequest(Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+            return context.httpRequest().toBuilder().host(host).build();
+        }
     }
 
     @Override

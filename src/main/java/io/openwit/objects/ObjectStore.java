@@ -3,8 +3,12 @@ package io.openwit.objects;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /// Objects in buckets and directories. Thread-safe.
 ///
@@ -25,7 +29,7 @@ public interface ObjectStore extends Closeable {
     /// Reads an object from an offset to its end. The caller closes the stream.
     ///
     /// @param offset 0, or less than the size
-    /// @throws java.nio.file.NoSuchFileException there is no such object
+    /// @throws NoSuchFileException there is no such object
     InputStream read(ObjectUrl url, long offset) throws IOException;
 
     /// Empty if there is no such object.
@@ -44,16 +48,29 @@ public interface ObjectStore extends Closeable {
         }
     }
 
-    /// Writes, reads, lists and deletes a small object, so that a start finds wrong keys and missing rights.
+    /// Writes, reads, lists and deletes a small object, so that a start finds wrong keys, missing rights and an
+    /// endpoint at which listings miss objects.
     ///
     /// @param name of the probe; no other process uses it at the same time
     default void probe(ObjectUrl directory, String name) throws IOException {
         ObjectUrl probes = directory.resolve("probes");
         ObjectUrl probe = probes.resolve(name);
-        put(probe, ObjectContent.of(new byte[] {'\n'}));
-        var _ = readAll(probe);
-        list(probes, _ -> {});
+        byte[] content = {'\n'};
+        String advice = "; object_store.endpoint must name the store alone, without a bucket in its host or path";
+        put(probe, ObjectContent.of(content));
+        try (InputStream in = read(probe, 0)) {
+            if (!Arrays.equals(in.readNBytes(content.length + 1), content)) {
+                throw new ObjectsRefusedException(probe + " was written, but is read with other bytes" + advice, null);
+            }
+        } catch (NoSuchFileException e) {
+            throw new ObjectsRefusedException(probe + " was written, but cannot be found" + advice, e);
+        }
+        Set<ObjectUrl> listed = new HashSet<>();
+        list(probes, object -> listed.add(object.url()));
         delete(probe);
+        if (!listed.contains(probe)) {
+            throw new ObjectsRefusedException(probe + " was written, but the store does not list it" + advice, null);
+        }
     }
 
     @Override

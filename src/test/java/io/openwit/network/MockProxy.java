@@ -16,7 +16,7 @@ import java.util.logging.Logger;
 
 /// An HTTP proxy on loopback that asks for a password, and leads each name to one port on loopback.
 public final class MockProxy implements AutoCloseable {
-    public static final String PASSWORD = "p@ss+w0rd";
+    private static final String PASSWORD = "p@ss+w0rd";
 
     private static final Logger LOG = Logger.getLogger(MockProxy.class.getName());
     private static final String LOGIN = Base64.getEncoder().encodeToString(("me:" + PASSWORD).getBytes(UTF_8));
@@ -41,11 +41,16 @@ public final class MockProxy implements AutoCloseable {
 
     /// An environment in which only this variable names the proxy.
     public Proxies in(String variable) {
-        return in(variable, PASSWORD.replace("@", "%40"));
+        return new Proxies(Map.of(variable, url()));
     }
 
     public Proxies in(String variable, String password) {
         return new Proxies(Map.of(variable, "http://me:" + password + "@127.0.0.1:" + listener.getLocalPort()));
+    }
+
+    /// With the right password.
+    public String url() {
+        return "http://me:" + PASSWORD.replace("@", "%40") + "@127.0.0.1:" + listener.getLocalPort();
     }
 
     /// The first line of each connection with the right password.

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProxiesTest {
     @Test
     void theSchemeOfTheServerChoosesTheVariable() {
-        Proxies both = new Proxies(Map.of("https_proxy", "s:1", "HTTPS_PROXY", "", "HTTP_PROXY", "p", "http_proxy", "x"));
+        Proxies both =
+                new Proxies(Map.of("https_proxy", "s:1", "HTTPS_PROXY", "", "HTTP_PROXY", "p", "http_proxy", "x"));
         Proxies secure = new Proxies(Map.of("HTTPS_PROXY", "s:1"));
         Proxies plain = new Proxies(Map.of("HTTP_PROXY", "p:2"));
 

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.handoff.CutProxy;
 import io.openwit.storage.RunningStorage;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -19,9 +21,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,14 +53,15 @@ class ObjectStoresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void objectsArePutReadListedAndDeleted(boolean inBucket) throws Exception {
-        ObjectUrl home = inBucket ? SharedS3.get().newDirectory() : ObjectUrl.of(dir.resolve("objects"));
+    @ValueSource(strings = {"SeaweedFS", "MinIO", "directory"})
+    void objectsArePutReadListedAndDeleted(String kind) throws Exception {
+        boolean inBucket = !kind.equals("directory");
+        ObjectUrl home = inBucket ? server(kind).newDirectory() : ObjectUrl.of(dir.resolve("objects"));
         ObjectUrl large = home.resolve("a/day=1/large");
         ObjectUrl empty = home.resolve("a/empty");
         byte[] bytes = new byte[300_000];
         new Random(1).nextBytes(bytes);
-        try (ObjectStore store = open(inBucket ? SharedS3.get().config() : at(1))) {
+        try (ObjectStore store = open(inBucket ? server(kind).config() : at(1))) {
             store.probe(home, "n1");
             store.put(large, ObjectContent.of(new byte[] {1}));
             store.put(large, ObjectContent.of(bytes));
@@ -100,11 +107,14 @@ class ObjectStoresTest {
         "403, SignatureDoesNotMatch, correct the keys",
         "403, AccessDenied, check the keys",
         "404, NoSuchBucket, create the bucket",
+        "400, InvalidArgument, 400 InvalidArgument: its words on ***",
+        "501, NotImplemented, 501 NotImplemented: its words",
+        "404, NoSuchKey, 404 NoSuchKey",
         "500, InternalError, the store answers 500"
     })
-    void anAnswerOfS3BecomesOneLineWithoutItsText(int status, String code, String words) throws Exception {
-        byte[] body = ("<Error><Code>" + code + "</Code><Message>" + SharedS3.KEY + "\n</Message></Error>")
-                .getBytes(UTF_8);
+    void anAnswerOfS3BecomesOneLineWithoutTheKey(int status, String code, String words) throws Exception {
+        byte[] body = ("<Error><Code>" + code + "</Code><Message>its\nwords on " + SharedS3.KEY
+                + "\n</Message></Error>").getBytes(UTF_8);
         try (ObjectStore store = answering(exchange -> {
             exchange.getRequestBody().readAllBytes();
             exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-west-1");
@@ -115,6 +125,70 @@ class ObjectStoresTest {
             assertThatThrownBy(() -> store.probe(OBJECT, "n1"))
                     .isExactlyInstanceOf(status == 500 ? IOException.class : ObjectsRefusedException.class)
                     .message().contains(words).doesNotContain(SharedS3.KEY, "\n");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "400, Client sent an HTTP request to an HTTPS server., true, 400: Client sent an HTTP request",
+        "400, <Error><Code>RequestTimeout</Code></Error>, false, 400 RequestTimeout",
+        "429, '', false, 429",
+        "404, <html><h1>no route</h1></html>, false, 404: no route",
+        "200, <html>a console</html>, true, is read with other bytes"
+    })
+    void aProbeTellsARefusalFromAnOutage(int status, String body, boolean isRefusal, String words) throws Exception {
+        try (ObjectStore store = answering(exchange -> answer(exchange, status, body))) {
+            assertThatThrownBy(() -> store.probe(OBJECT, "n1"))
+                    .isExactlyInstanceOf(isRefusal ? ObjectsRefusedException.class : IOException.class)
+                    .hasMessageContaining(words);
+        }
+    }
+
+    @Test
+    void a404OfAnIngressIsNoMissingObject() throws Exception {
+        try (ObjectStore store = answering(exchange -> answer(exchange, 404, ""))) {
+            assertThatThrownBy(() -> store.readAll(OBJECT)).isExactlyInstanceOf(IOException.class);
+            assertThatThrownBy(() -> store.size(OBJECT)).isExactlyInstanceOf(IOException.class);
+            assertThatThrownBy(() -> store.delete(OBJECT)).isExactlyInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void aStoreWithAnEndpointGetsNoOptionalChecksums() throws Exception {
+        Set<String> headers = ConcurrentHashMap.newKeySet();
+        try (ObjectStore store = answering(exchange -> {
+            headers.addAll(exchange.getRequestHeaders().keySet());
+            answer(exchange, 200, "");
+        })) {
+            store.put(OBJECT, ObjectContent.of(new byte[] {1}));
+            var _ = store.readAll(OBJECT);
+        }
+
+        assertThat(headers).contains("Authorization").noneMatch(name -> name.matches(".*(checksum|trailer|-te$).*"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SeaweedFS", "MinIO"})
+    void theBucketInTheEndpointIsRefusedAlsoIfTheStoreWasAwayAtTheProbe(String kind) throws Exception {
+        ObjectUrl home = server(kind).newDirectory();
+        try (CutProxy way = new CutProxy(server(kind).port());
+                ObjectStore right = open(at(way.port()));
+                ObjectStore wrong = open(at("http://127.0.0.1:" + way.port() + "/" + SharedS3.BUCKET))) {
+            way.cut();
+            assertThatThrownBy(() -> right.probe(home, "n1")).isExactlyInstanceOf(IOException.class);
+            assertThatThrownBy(() -> wrong.probe(home, "n1")).isExactlyInstanceOf(IOException.class);
+
+            way.mend();
+
+            right.put(home.resolve("a"), ObjectContent.of(new byte[1]));
+            assertThat(sizes(right, home)).containsOnlyKeys(home.resolve("a"));
+            for (ThrowingCallable use : List.<ThrowingCallable>of(
+                    () -> wrong.put(home.resolve("b"), ObjectContent.of(new byte[1])),
+                    () -> sizes(wrong, home),
+                    () -> wrong.probe(home, "n1"))) {
+                assertThatThrownBy(use).isInstanceOf(ObjectsRefusedException.class)
+                        .hasMessageContaining("object_store.endpoint");
+            }
         }
     }
 
@@ -140,12 +214,27 @@ class ObjectStoresTest {
         return open(at(mock.getAddress().getPort()));
     }
 
+    static void answer(HttpExchange exchange, int status, String text) throws IOException {
+        byte[] body = text.getBytes(UTF_8);
+        exchange.getRequestBody().readAllBytes();
+        exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
+        exchange.getResponseBody().write(body);
+        exchange.close();
+    }
+
+    private static SharedS3 server(String kind) throws IOException, InterruptedException {
+        return kind.equals("MinIO") ? SharedS3.minio() : SharedS3.get();
+    }
+
     private BucketConfig at(int port) throws IOException {
+        return at("http://127.0.0.1:" + port);
+    }
+
+    private BucketConfig at(String endpoint) throws IOException {
         Path keys = Files.writeString(dir.resolve("keys"),
                 "[default]\naws_access_key_id = " + SharedS3.KEY + "\naws_secret_access_key = " + SharedS3.SECRET);
         return new BucketConfig(
-                Optional.of(URI.create("http://127.0.0.1:" + port)), Optional.of(SharedS3.REGION), true,
-                Optional.of(keys));
+                Optional.of(URI.create(endpoint)), Optional.of(SharedS3.REGION), true, Optional.of(keys));
     }
 
     private static ObjectStore open(BucketConfig config) {

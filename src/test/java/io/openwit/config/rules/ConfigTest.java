@@ -101,6 +101,15 @@ class ConfigTest {
     }
 
     @Test
+    void endpointOfTheStoreMayHaveAnUnderscoreAndIsWarnedOfAPath() throws Exception {
+        assertThat(LakeRules.warning(read("object_store.endpoint: http://store_1:9000/\n"))).isEmpty();
+        assertThat(LakeRules.warning(read("object_store.endpoint: https://s3.1234-team/telemetry\n")))
+                .get().asString().contains("has the path /telemetry");
+        assertThat(mistakes("object_store.endpoint: https://store_1\n"))
+                .singleElement().asString().contains("underscore");
+    }
+
+    @Test
     void copyOfTheWalNeedsADirectoryOfItsOwn() throws Exception {
         String copy = "processing.wal.copy.url: s3://b/data/\n";
 

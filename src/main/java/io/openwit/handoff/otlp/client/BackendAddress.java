@@ -35,7 +35,9 @@ record BackendAddress(String host, int port, Optional<ClientTls> tls, Proxies pr
     /// Names the proxy in a failure, because the proxy may be its cause.
     static Reply naming(Optional<Via> proxy, Reply reply) {
         return proxy.isPresent() && reply instanceof Reply.Failed failed
-                ? new Reply.Failed(failed.why() + "; sent through " + proxy.get(), failed.delay(), failed.isUnanswered())
+                ? new Reply.Failed(
+                        failed.why() + "; sent through " + proxy.get(), failed.delay(), failed.isUnanswered(),
+                        failed.isThrottled())
                 : reply;
     }
 }

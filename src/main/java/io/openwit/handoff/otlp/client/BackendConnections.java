@@ -149,7 +149,9 @@ final class BackendConnections implements AutoCloseable {
         }
         boolean isLast = index == addresses.size() - 1;
         int millis = Math.clamp(timeout.toMillis() / (addresses.size() + 1), MIN_CONNECT_MILLIS, Integer.MAX_VALUE);
-        InetSocketAddress next = new InetSocketAddress(addresses.get(index), proxy.map(Via::port).orElse(address.port()));
+        InetSocketAddress next =
+                new InetSocketAddress(addresses.get(index), proxy.map(Via::port).orElse(address.port()));
+        InetSocketAddress backend = InetSocketAddress.createUnresolved(address.host(), address.port());
         Optional<HttpProxyHandler> tunnel = proxy.filter(_ -> address.tls().isPresent()).map(via -> tunnel(via, next));
         ChannelFuture attempt = new Bootstrap()
                 .group(loop)
@@ -163,11 +165,11 @@ final class BackendConnections implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         tunnel.ifPresent(channel.pipeline()::addLast);
-                        channel.pipeline().addLast(
-                                new HttpClientCodec(MAX_HEAD_BYTES, MAX_HEAD_BYTES, MAX_HEAD_BYTES), new BetweenCalls());
+                        channel.pipeline().addLast(new HttpClientCodec(MAX_HEAD_BYTES, MAX_HEAD_BYTES, MAX_HEAD_BYTES));
+                        channel.pipeline().addLast(new BetweenCalls());
                     }
                 })
-                .connect(tunnel.isPresent() ? InetSocketAddress.createUnresolved(address.host(), address.port()) : next);
+                .connect(tunnel.isPresent() ? backend : next);
         Channel channel = attempt.channel();
         attempt.addListener(_ -> {
             if (attempt.isSuccess()) {

@@ -121,7 +121,8 @@ final class HttpTransport implements Transport {
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, bodyBytes);
         RequestCompressor.nameOf(endpoint.compression())
                 .ifPresent(name -> headers.set(HttpHeaderNames.CONTENT_ENCODING, name));
-        forwarder.flatMap(Via::authorization).ifPresent(value -> headers.set(HttpHeaderNames.PROXY_AUTHORIZATION, value));
+        forwarder.flatMap(Via::authorization)
+                .ifPresent(value -> headers.set(HttpHeaderNames.PROXY_AUTHORIZATION, value));
         configured.forEach(headers::set);
         return head;
     }
