@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,7 +83,7 @@ public final class ObjectStores implements ObjectStore {
     }
 
     private void repeatProbes(ObjectUrl url) throws IOException {
-        for (ObjectUrl directory : unproven.keySet()) {
+        for (ObjectUrl directory : List.copyOf(unproven.keySet())) {
             if ((directory.equals(url) || directory.contains(url)) && !probing.isHeldByCurrentThread()) {
                 awaitTurn(directory);
                 try {
