@@ -1,8 +1,11 @@
 package io.openwit.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.backup.Manifest.Entry;
 import io.openwit.disk.Disk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.logging.Logger;
@@ -10,6 +13,9 @@ import java.util.logging.Logger;
 /// The node's side of backups.
 public final class Restore {
     private static final Logger LOG = Logger.getLogger(Restore.class.getName());
+
+    /// Has the [Manifest#source] of a restored backup, until a start is about to open its doors.
+    private static final String RESTORED = "restored";
 
     private Restore() {}
 
@@ -22,6 +28,7 @@ public final class Restore {
         if (backup.isComplete()) {
             Manifest manifest = backup.settle();
             refuseMissing(disk, data, manifest);
+            disk.replace(data.resolve(RESTORED), UTF_8.encode(manifest.source()));
             backup.release();
             LOG.info("node starts from a backup: directory=" + data + " began=" + manifest.began());
         } else if (backup.isUnsettled()) {
@@ -29,6 +36,23 @@ public final class Restore {
                     + " there; run it again, or start from another backup");
         }
         DirectoryId.assign(disk, data);
+    }
+
+    /// Whether the directory is a restored backup that has not accepted any row yet.
+    public static boolean isFirstStart(Disk disk, Path data) {
+        return disk.exists(data.resolve(RESTORED));
+    }
+
+    public static void endFirstStart(Disk disk, Path data) throws IOException {
+        if (isFirstStart(disk, data)) {
+            disk.delete(data.resolve(RESTORED));
+            disk.syncDirectory(data);
+        }
+    }
+
+    /// The name of the data directory, or at the first start of a backup that of its original.
+    public static String origin(Disk disk, Path data) throws IOException {
+        return isFirstStart(disk, data) ? Files.readString(data.resolve(RESTORED)) : DirectoryId.of(disk, data);
     }
 
     private static void refuseMissing(Disk disk, Path data, Manifest manifest) throws IOException {

@@ -97,6 +97,10 @@ final class EraseCommand extends AdminCommand {
                     isKnown = true;
                 }
             }
+            for (Object why : node.listed("turned_off")) {
+                out.println("  " + node.name() + ": out of reach: " + why);
+                isKnown = true;
+            }
         }
         if (!isKnown) {
             out.println("  nothing, unless its rows are only in a WAL. Check the name: upper and lower case differ.");
@@ -144,7 +148,7 @@ final class EraseCommand extends AdminCommand {
         for (ErasingNode node : held) {
             node.hold(false);
         }
-        while (!scope.nodes().stream().allMatch(ErasingNode::isFinished)
+        while (!scope.nodes().stream().allMatch(ErasingNode::hasDoneItsPart)
                 && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(waitSeconds)) {
             look(scope.nodes());
         }

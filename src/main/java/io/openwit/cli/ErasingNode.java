@@ -52,7 +52,7 @@ final class ErasingNode {
         return Optional.ofNullable(plan.get("storage")).map(String::valueOf);
     }
 
-    /// A list of the plan: `senders`, `endpoints` or `outputs`.
+    /// A list of the plan: `senders`, `endpoints`, `outputs`, `turned_off` or `cut_off`.
     List<?> listed(String field) {
         return plan.get(field) instanceof List<?> items ? items : List.of();
     }
@@ -105,6 +105,15 @@ final class ErasingNode {
         return Boolean.TRUE.equals(state.get("finished"));
     }
 
+    /// Whether the node has finished, or is left with buckets that it has turned off.
+    boolean hasDoneItsPart() {
+        return isFinished() || (!turnedOff().isEmpty() && unfinished().isEmpty());
+    }
+
+    private List<?> turnedOff() {
+        return state.get("turned_off") instanceof List<?> buckets ? buckets : List.of();
+    }
+
     boolean isErasing(Place place) {
         return unfinished().containsKey(place.label());
     }
@@ -121,6 +130,7 @@ final class ErasingNode {
                     + " (ordered " + state.get("ordered") + ")");
         }
         unfinished().forEach((place, wait) -> lines.add("NOT FINISHED: " + place + ": " + wait));
+        turnedOff().forEach(why -> lines.add("NOT ERASED: " + why));
         if (failure != null && !isFinished()) {
             lines.add("NOT FINISHED: " + failure);
         } else if (state.get("ordered") == null) {

@@ -6,6 +6,7 @@ import io.openwit.config.HostPort;
 import io.openwit.erase.Place;
 import io.openwit.model.MemberRole;
 import io.openwit.model.TenantId;
+import io.openwit.network.Hosts;
 import io.openwit.process.CommandException;
 import java.net.URI;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +91,8 @@ final class ErasureScope implements AutoCloseable {
             return;
         }
         // The token must not go to whatever listens on that port of this machine.
-        if (HostPort.isLoopback(HostPort.parse(door.toString()).host()) && !HostPort.isLoopback(listing.getHost())) {
+        if (HostPort.isLoopback(HostPort.parse(door.toString()).host())
+                && !HostPort.isLoopback(Objects.requireNonNull(Hosts.of(listing)))) {
             missing.put(name, "its admin port listens only on its own machine" + HINT);
             return;
         }
@@ -110,6 +113,9 @@ final class ErasureScope implements AutoCloseable {
             if (!reached.containsKey(String.valueOf(sender))) {
                 missing.putIfAbsent(String.valueOf(sender), "it has sent rows to " + node.name() + HINT);
             }
+        }
+        for (Object other : node.listed("cut_off")) {
+            missing.putIfAbsent(String.valueOf(other), node.name() + " runs with --isolated");
         }
         for (Object listed : node.listed("endpoints")) {
             if (listed instanceof Map<?, ?> endpoint && !isReached(endpoint.get("storage"))) {

@@ -5,6 +5,7 @@ import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.Overrides;
+import io.openwit.config.Role;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.ContainerMemory;
 import io.openwit.config.rules.MemoryPlan;
@@ -79,6 +80,13 @@ public final class RunCommand implements Callable<Integer> {
                     + " sets handoff.enabled to false.")
     private @Nullable String forward;
 
+    @Option(
+            names = "--isolated",
+            description = "For a restored backup: connects to nothing, whatever the configuration says. No output,"
+                    + " bucket, catalog, Kafka, cluster, external Postgres, remote storage or export of spans. The"
+                    + " WAL keeps what is owed to them for a later start without this option.")
+    private boolean isIsolated;
+
     /// The script `openwit` asks for the heap before it starts a JVM that has options of the user.
     @Option(names = "--print-heap", hidden = true)
     private boolean printHeap;
@@ -105,6 +113,14 @@ public final class RunCommand implements Callable<Integer> {
         ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
         if (forward != null && !config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest()) {
             LOG.warning("--forward has no effect, because only the roles standalone and ingest have outputs");
+        }
+        if (isIsolated) {
+            Role own = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+            if (own == Role.GATEWAY || own == Role.CONTROL) {
+                throw CommandException.usage("--isolated: role " + own.label() + " cannot run without other nodes");
+            }
+            LOG.warning("the node is isolated, and ignores these keys: "
+                    + String.join(", ", config.differences(config.beforeIsolation())));
         }
         Duration stopLimit = STOP_MARGIN
                 .plusMillis(config.get(ConfigKeys.SHUTDOWN_DELAY_MS))
@@ -191,7 +207,7 @@ public final class RunCommand implements Callable<Integer> {
         try {
             Config config = ConfigRules.read(source, overrides, System::getenv);
             NodeLog.configure(config, isVerbose);
-            return config;
+            return isIsolated ? config.isolated() : config;
         } catch (ConfigException e) {
             NodeLog.configure(e.readable(), isVerbose);
             throw e;

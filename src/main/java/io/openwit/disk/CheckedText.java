@@ -53,6 +53,12 @@ public final class CheckedText {
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
+        return Optional.of(decode(bytes, file.toString(), kind, parser));
+    }
+
+    /// As [#read], for the content of a file or an object.
+    public static <T> T decode(byte[] bytes, String file, String kind, Function<List<String>, T> parser)
+            throws IOException {
         String text = new String(bytes, UTF_8);
         if (!text.startsWith(firstLine(kind, 1))) {
             int end = bytes.length - LAST_LINE_BYTES;
@@ -65,7 +71,7 @@ public final class CheckedText {
             text = new String(bytes, 0, end, UTF_8);
         }
         try {
-            return Optional.of(parser.apply(text.lines().skip(1).toList()));
+            return parser.apply(text.lines().skip(1).toList());
         } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
             throw new DamagedFileException(file + " is damaged: " + e.getMessage(), e);
         }

@@ -82,6 +82,16 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<S
     }
 
     @Override
+    public Work beginInBucket(Erasure erasure) {
+        return eraseIn(bucket.orElseThrow(), erasure)::waitsFor;
+    }
+
+    private static BucketErasure eraseIn(Shipper shipper, Erasure erasure) {
+        return shipper.erase(
+                new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(), erasure.cuts()));
+    }
+
+    @Override
     public Work begin(Erasure erasure) {
         ArchivedTenant files = new ArchivedTenant(disk, directory, erasure.tenant());
         Set<String> erased = new HashSet<>();
@@ -98,8 +108,7 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<S
                         }
                     }
                     // The bucket comes second, so that no later pack has batches of the tenant.
-                    shipped = bucket.map(shipper -> shipper.erase(
-                            new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart())));
+                    shipped = bucket.map(shipper -> eraseIn(shipper, erasure));
                 }
                 return shipped.flatMap(BucketErasure::waitsFor);
             }

@@ -14,6 +14,12 @@ public interface Eraser {
     /// Prepares the work, and changes nothing. The work may have been done before, in part or whole.
     Work begin(Erasure erasure);
 
+    /// As [#begin], for the place's [Bucket] alone, which was turned off when the rest was erased. The tenant is not
+    /// paused, and the bucket may have its later rows.
+    default Work beginInBucket(Erasure erasure) {
+        throw new IllegalStateException("the place has no bucket: " + place().label());
+    }
+
     /// The erasure of one tenant in this place. Owned by the thread `erase`.
     interface Work {
         /// Does what can be done at the moment. It is called again after a wait and after a failure.

@@ -65,6 +65,10 @@ final class ErasureFiles {
         return erasures.get(tenant);
     }
 
+    boolean isDamaged(TenantId tenant) {
+        return find(tenant) == null && disk.exists(fileOf(tenant));
+    }
+
     Collection<Erasure> all() {
         return erasures.values();
     }

@@ -12,10 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The erasures of this node, for the admin address. Thread-safe.
 public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours) implements AdminApi.Erasing {
+    private static final String ERASING = "it is being erased";
+
     @Override
     public Map<String, @Nullable Object> plan(TenantId tenant) throws IOException {
         Map<String, @Nullable Object> places = new LinkedHashMap<>();
@@ -26,8 +29,13 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         page.put("node", node.value());
         page.put("places", places);
         page.put("watch", neighbours.storage().isPresent() ? erasures.watch(tenant) : "");
+        page.put("turned_off", turnedOff(erasures.buckets().names()));
         page.putAll(neighbours.fields());
         return page;
+    }
+
+    private List<String> turnedOff(Set<String> buckets) {
+        return buckets.stream().sorted().flatMap(name -> erasures.buckets().whyOutOfReach(name).stream()).toList();
     }
 
     private static @Nullable String describe(Eraser eraser, TenantId tenant) {
@@ -51,7 +59,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
                 cuts.add(BatchId.parse(words[1]));
             }
         }
-        erasures.order(new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld), watch);
+        erasures.order(new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld, neighbours.senders()), watch);
         return state(tenant);
     }
 
@@ -67,14 +75,21 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
     @Override
     public Map<String, @Nullable Object> state(TenantId tenant) {
         Optional<Erasure> last = erasures.find(tenant);
-        Map<Place, String> waits = erasures.waits(tenant);
+        Map<String, String> waits = erasures.waits(tenant);
         Map<String, String> unfinished = new LinkedHashMap<>();
         List<String> done = new ArrayList<>();
         for (Eraser eraser : last.isPresent() ? erasures.erasers() : List.<Eraser>of()) {
             if (last.orElseThrow().done().contains(eraser.place())) {
                 done.add(eraser.place().label());
             } else {
-                unfinished.put(eraser.place().label(), waits.getOrDefault(eraser.place(), "it is being erased"));
+                unfinished.put(eraser.place().label(), waits.getOrDefault(eraser.place().label(), ERASING));
+            }
+        }
+        Set<String> owed = last.map(Erasure::owed).orElse(Set.of());
+        for (String name : new TreeSet<>(owed)) {
+            if (erasures.buckets().whyOutOfReach(name).isEmpty()) {
+                unfinished.put(erasures.buckets().findTurnedOn(name).map(Bucket::toString).orElse(name),
+                        waits.getOrDefault(name, ERASING));
             }
         }
         Map<String, @Nullable Object> page = new LinkedHashMap<>();
@@ -86,6 +101,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         page.put("paused", erasures.isPaused(tenant));
         page.put("done", done);
         page.put("unfinished", unfinished);
+        page.put("turned_off", turnedOff(owed));
         return page;
     }
 }

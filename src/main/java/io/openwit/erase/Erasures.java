@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// An order pauses the tenant, takes the id of the WAL's last batch as its *cut*, and is forced to a file. From then on
 /// all followers, the dead letters and storage drop the tenant's batches up to the cut ([Erased]). Each [Eraser] then
 /// deletes what its place already has, and the file notes that. A start repeats the places that the file lacks.
+/// An order is also owed to each of the [UsedBuckets], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [Place#WITH_PAUSE], and no command holds it for another node.
 public final class Erasures implements Erased, Stepper {
@@ -55,9 +57,11 @@ public final class Erasures implements Erased, Stepper {
     /// A further watch ends all others, so that their orders are refused.
     private static final int MAX_WATCHES = 256;
 
+    private static final Optional<String> PAUSE_FIRST = Optional.of("storage and the archive come first");
     private static final Logger LOG = Logger.getLogger(Erasures.class.getName());
 
     private final ErasureFiles files;
+    private final UsedBuckets buckets;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
@@ -93,8 +97,15 @@ public final class Erasures implements Erased, Stepper {
     /// @param cuts of the ingest nodes that have got the order before this node
     /// @param takingPart all ingest nodes that get the order
     /// @param isHeld whether the pause begins with a [#hold]
+    /// @param senders the nodes that have sent rows to this node's storage
     public record Order(
-            TenantId tenant, String id, String client, List<BatchId> cuts, Set<NodeId> takingPart, boolean isHeld) {
+            TenantId tenant, String id, String client, List<BatchId> cuts, Set<NodeId> takingPart, boolean isHeld,
+            Set<NodeId> senders) {
+        public Order(
+                TenantId tenant, String id, String client, List<BatchId> cuts, Set<NodeId> takingPart, boolean isHeld) {
+            this(tenant, id, client, cuts, takingPart, isHeld, Set.of());
+        }
+
         public Order {
             if (!id.matches("[0-9A-Za-z-]{0,64}")) {
                 throw new IllegalArgumentException("the id of an order has at most 64 letters, digits and hyphens");
@@ -105,9 +116,14 @@ public final class Erasures implements Erased, Stepper {
     /// The work of this process on one order. A later order for the tenant replaces it.
     private static final class Run {
         final long beganNanos;
-        final Map<Place, Eraser.Work> works = new EnumMap<>(Place.class);
-        final Map<Place, Long> retryAtNanos = new EnumMap<>(Place.class);
-        final Map<Place, String> waits = new ConcurrentHashMap<>();
+
+        // By the label of a place, or the name of a bucket.
+        final Map<String, Eraser.Work> works = new HashMap<>();
+        final Map<String, Long> retryAtNanos = new HashMap<>();
+        final Map<String, String> waits = new ConcurrentHashMap<>();
+
+        /// The buckets that have their note.
+        final Set<String> noted = new HashSet<>();
 
         Run(long beganNanos) {
             this.beganNanos = beganNanos;
@@ -117,6 +133,7 @@ public final class Erasures implements Erased, Stepper {
     /// Reads the erasures of earlier starts.
     public Erasures(Disk disk, Path directory, Clocks clocks, Telemetry telemetry) throws IOException {
         this.clocks = clocks;
+        buckets = new UsedBuckets(disk, directory.resolveSibling("buckets"));
         this.telemetry = telemetry;
         files = new ErasureFiles(disk, directory, telemetry.alarms());
         for (Erasure erasure : files.all()) {
@@ -137,6 +154,10 @@ public final class Erasures implements Erased, Stepper {
     /// Call this before the first order, if the node has a WAL.
     public void cutAt(Intake own) {
         intake = Optional.of(own);
+    }
+
+    public UsedBuckets buckets() {
+        return buckets;
     }
 
     Collection<Eraser> erasers() {
@@ -207,10 +228,39 @@ public final class Erasures implements Erased, Stepper {
             cuts.put(own.node(), own);
             takingPart.add(own.node());
         }
-        Set<Place> absent = EnumSet.allOf(Place.class);
-        absent.removeAll(erasers.keySet());
+        Set<NodeId> absent = new HashSet<>(order.senders);
+        absent.removeAll(takingPart);
+        Set<Place> lacking = EnumSet.allOf(Place.class);
+        lacking.removeAll(erasers.keySet());
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
-        return new Erasure(order.tenant, order.id, now, order.client, cuts, takingPart, absent);
+        return new Erasure(
+                order.tenant, order.id, now, order.client, cuts, takingPart, absent, buckets.names(), lacking);
+    }
+
+    /// Whether the node has made this cut for the tenant, or a later one. A damaged file, which has its own alarm, may
+    /// have had it.
+    boolean has(TenantId tenant, BatchId cut) {
+        return files.isDamaged(tenant) || find(tenant).map(erasure -> erasure.cuts().get(cut.node()))
+                .filter(own -> own.compareTo(cut) >= 0).isPresent();
+    }
+
+    /// Whether the tenant was erased here after an erasure in another copy of this directory.
+    public boolean hasOrderAfter(Erasure other) {
+        return find(other.tenant()).filter(own -> own.ordered().isAfter(other.ordered())).isPresent();
+    }
+
+    /// Repeats an erasure of the original, with its cuts. Call this before a restored backup accepts any row.
+    public synchronized void repeat(Erasure original, NodeId node) throws IOException {
+        TenantId tenant = original.tenant();
+        if (!has(tenant, requireNonNull(original.cuts().get(node)))) {
+            files.saveOrder(new Erasure(tenant, original.orderId(), original.ordered(), Erasure.RESTORE,
+                    original.cuts(), original.takingPart(), original.absent(), buckets.names(), Set.of()));
+            changes.incrementAndGet();
+            runs.put(tenant, new Run(clocks.monotonicNanos()));
+            telemetry.audit().erasure(false, tenant.value(), Erasure.RESTORE, original.ordered());
+            LOG.warning("erasure repeated, because the backup is older: tenant=" + tenant + " ordered="
+                    + original.ordered());
+        }
     }
 
     /// Keeps the tenant paused for [#HOLD], while other nodes erase it.
@@ -234,8 +284,8 @@ public final class Erasures implements Erased, Stepper {
                 .mapToLong(BatchId::epoch).max().orElse(0);
     }
 
-    /// What the unfinished places of the tenant's erasure wait for, as far as they have said it.
-    Map<Place, String> waits(TenantId tenant) {
+    /// What the unfinished places and buckets of the tenant's erasure wait for, as far as they have said it.
+    Map<String, String> waits(TenantId tenant) {
         Run run = runs.get(tenant);
         return run == null ? Map.of() : new TreeMap<>(run.waits);
     }
@@ -305,10 +355,16 @@ public final class Erasures implements Erased, Stepper {
     public boolean step() {
         boolean hasFinishedSome = false;
         for (Map.Entry<TenantId, Run> each : runs.entrySet()) {
+            TenantId tenant = each.getKey();
+            Run run = each.getValue();
             for (Place place : Place.values()) {
-                hasFinishedSome |= advance(each.getKey(), each.getValue(), place);
+                hasFinishedSome |= advance(tenant, run, place);
             }
-            report(each.getKey(), each.getValue());
+            for (String name : requireNonNull(files.find(tenant)).owed()) {
+                hasFinishedSome |=
+                        attempt(tenant, run, name, own -> own.withoutOwed(name), () -> advanceBucket(tenant, run, name));
+            }
+            report(tenant, run);
         }
         return hasFinishedSome;
     }
@@ -321,36 +377,71 @@ public final class Erasures implements Erased, Stepper {
     /// @return whether the place has been finished
     private boolean advance(TenantId tenant, Run run, Place place) {
         Erasure erasure = requireNonNull(files.find(tenant));
-        long now = clocks.monotonicNanos();
-        if (erasure.done().contains(place) || now - run.retryAtNanos.getOrDefault(place, now) < 0) {
-            return false;
+        return !erasure.done().contains(place) && attempt(tenant, run, place.label(), own -> own.with(place), () -> {
+            if (Place.AFTER_PAUSE.contains(place) && !erasure.done().containsAll(Place.WITH_PAUSE)) {
+                return PAUSE_FIRST;
+            }
+            // The node may have had another role when it got the order.
+            Eraser eraser = erasers.get(place);
+            return eraser == null
+                    ? Optional.empty()
+                    : run.works.computeIfAbsent(place.label(), _ -> eraser.begin(erasure)).advance();
+        });
+    }
+
+    /// Leaves a note in a bucket, and erases the tenant there unless the bucket's place has done that.
+    ///
+    /// @return what the erasure waits for
+    private Optional<String> advanceBucket(TenantId tenant, Run run, String name) throws IOException {
+        Erasure erasure = requireNonNull(files.find(tenant));
+        Optional<Bucket> bucket = buckets.findTurnedOn(name);
+        if (bucket.isEmpty()) {
+            return buckets.whyOutOfReach(name);
         }
-        if (Place.AFTER_PAUSE.contains(place) && !erasure.done().containsAll(Place.WITH_PAUSE)) {
-            run.waits.put(place, "storage and the archive come first");
+        if (!erasure.done().containsAll(Place.WITH_PAUSE)) {
+            return PAUSE_FIRST;
+        }
+        if (!run.noted.contains(name)) {
+            buckets.notesIn(bucket.get()).put(erasure);
+            run.noted.add(name);
+        }
+        Place place = bucket.get().kind().place;
+        if (!erasure.done().contains(place)) {
+            return Optional.of(place.label() + " comes first");
+        }
+        return run.works.containsKey(place.label())
+                ? Optional.empty()
+                : run.works.computeIfAbsent(name, _ -> requireNonNull(erasers.get(place)).beginInBucket(erasure))
+                        .advance();
+    }
+
+    /// @param part the label of a place, or the name of a bucket
+    /// @param done records that the part is finished
+    /// @return whether the part has been finished
+    private boolean attempt(TenantId tenant, Run run, String part, UnaryOperator<Erasure> done, Eraser.Work work) {
+        long now = clocks.monotonicNanos();
+        if (now - run.retryAtNanos.getOrDefault(part, now) < 0) {
             return false;
         }
         try {
-            // The node may have had another role when it got the order.
-            Eraser eraser = erasers.get(place);
-            Optional<String> wait = eraser == null
-                    ? Optional.empty()
-                    : run.works.computeIfAbsent(place, _ -> eraser.begin(erasure)).advance();
-            wait.ifPresent(what -> run.waits.put(place, what));
-            return wait.isEmpty() && noteDone(tenant, run, place);
+            Optional<String> wait = work.advance();
+            wait.ifPresent(what -> run.waits.put(part, what));
+            return wait.isEmpty() && noteDone(tenant, run, part, done);
         } catch (IOException e) {
-            run.waits.put(place, Objects.requireNonNullElse(e.getMessage(), e.toString()));
-            run.retryAtNanos.put(place, clocks.monotonicNanos() + RETRY.toNanos());
+            run.waits.put(part, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+            run.retryAtNanos.put(part, clocks.monotonicNanos() + RETRY.toNanos());
             return false;
         }
     }
 
     /// @return false if a later order has replaced the run
-    private synchronized boolean noteDone(TenantId tenant, Run run, Place place) throws IOException {
+    private synchronized boolean noteDone(TenantId tenant, Run run, String part, UnaryOperator<Erasure> done)
+            throws IOException {
         if (!run.equals(runs.get(tenant))) {
             return false;
         }
-        files.save(requireNonNull(files.find(tenant)).with(place));
-        run.waits.remove(place);
+        files.save(done.apply(requireNonNull(files.find(tenant))));
+        run.waits.remove(part);
         return true;
     }
 
@@ -362,7 +453,7 @@ public final class Erasures implements Erased, Stepper {
             LOG.info("erasure finished: tenant=" + tenant);
         } else if (!erasure.isFinished() && clocks.monotonicNanos() - run.beganNanos > USUAL.toNanos()) {
             String waits = waits(tenant).entrySet().stream()
-                    .map(wait -> wait.getKey().label() + ": " + wait.getValue())
+                    .map(wait -> wait.getKey() + ": " + wait.getValue())
                     .collect(Collectors.joining("; "));
             telemetry.alarms().raise(Alarm.ERASURE_UNFINISHED, tenant.value(), "an erasure is not finished (ordered "
                     + erasure.ordered() + Alarms.rowsByTenant("all of " + tenant) + ")"

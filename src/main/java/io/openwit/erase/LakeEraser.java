@@ -3,13 +3,11 @@ package io.openwit.erase;
 import io.openwit.lake.erase.ErasedRows;
 import io.openwit.lake.erase.LakeErasure;
 import io.openwit.lake.scan.LakeCache;
-import io.openwit.model.BatchId;
 import io.openwit.model.Erased;
 import io.openwit.model.TenantId;
 import io.openwit.storage.StorageErasure;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,20 +29,31 @@ public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, Erased era
 
     @Override
     public Work begin(Erasure erasure) {
-        List<BatchId> cuts =
-                erasure.cuts().values().stream().filter(cut -> erasure.takingPart().contains(cut.node())).toList();
+        return begin(erasure, false);
+    }
+
+    @Override
+    public Work beginInBucket(Erasure erasure) {
+        return begin(erasure, true);
+    }
+
+    private Work begin(Erasure erasure, boolean onlyInLake) {
+        ErasedRows.Cuts cuts = new ErasedRows.Cuts(erasure.tenant(), erasure.ordered(),
+                erasure.cuts().values().stream().filter(cut -> erasure.takingPart().contains(cut.node())).toList());
+        boolean isLate = onlyInLake || erasure.client().equals(Erasure.RESTORE);
         StorageErasure local = storage.erasureOf(erasure.tenant());
         return new Work() {
             private @Nullable LakeErasure tables;
-            private boolean isOffTheDisk;
+            private boolean isOffTheDisk = onlyInLake;
 
             @Override
             public Optional<String> advance() throws IOException {
                 Optional<String> wait = isOffTheDisk ? Optional.empty() : local.advance();
                 isOffTheDisk = wait.isEmpty();
                 if (tables == null) {
-                    tables = new LakeErasure(
-                            lake, new ErasedRows.Cuts(erasure.tenant(), erasure.ordered(), cuts), erased);
+                    tables = isLate
+                            ? new LakeErasure(lake, ErasedRows.late(cuts, erased, erasure.absent()))
+                            : new LakeErasure(lake, cuts, erased);
                 }
                 if (wait.isEmpty()) {
                     wait = tables.advance();

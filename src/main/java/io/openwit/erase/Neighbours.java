@@ -18,15 +18,26 @@ import org.jspecify.annotations.Nullable;
 /// @param storage that of this process
 /// @param endpoints the storage endpoints of this node that are in other processes
 /// @param outputs the names of the outputs
-public record Neighbours(Optional<StorageNode> storage, List<HandoffConfig> endpoints, List<String> outputs) {
+/// @param cutOff the endpoints and the cluster that the node has but for `--isolated`
+public record Neighbours(
+        Optional<StorageNode> storage, List<HandoffConfig> endpoints, List<String> outputs, List<String> cutOff) {
+    public Neighbours(Optional<StorageNode> storage, List<HandoffConfig> endpoints, List<String> outputs) {
+        this(storage, endpoints, outputs, List.of());
+    }
+
+    /// The nodes that have ever sent rows to the storage of this process.
+    Set<NodeId> senders() throws IOException {
+        return storage.isPresent() ? storage.get().senders() : Set.of();
+    }
+
     /// The fields of the plan on the admin port. Asks each endpoint for its name.
     Map<String, @Nullable Object> fields() throws IOException {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("storage", storage.map(StorageNode::startName).orElse(null));
-        Set<NodeId> senders = storage.isPresent() ? storage.get().senders() : Set.of();
-        fields.put("senders", senders.stream().map(NodeId::value).sorted().toList());
+        fields.put("senders", senders().stream().map(NodeId::value).sorted().toList());
         fields.put("endpoints", endpoints.stream().map(Neighbours::identify).toList());
         fields.put("outputs", outputs);
+        fields.put("cut_off", cutOff);
         return fields;
     }
 

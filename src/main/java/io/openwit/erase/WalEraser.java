@@ -41,6 +41,11 @@ public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> c
     }
 
     @Override
+    public Work beginInBucket(Erasure erasure) {
+        return copy.orElseThrow().dropStored()::get;
+    }
+
+    @Override
     public Work begin(Erasure erasure) {
         Wal wal = node.wal();
         return new Work() {

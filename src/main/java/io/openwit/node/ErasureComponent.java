@@ -2,8 +2,11 @@ package io.openwit.node;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.admin.api.RefusedInput;
+import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.OutputEntry;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.GossipRules;
 import io.openwit.disk.FileDisk;
 import io.openwit.erase.ErasurePages;
 import io.openwit.erase.Erasures;
@@ -74,9 +77,16 @@ final class ErasureComponent {
     }
 
     AdminApi.Erasing pages() {
-        List<String> outputs = wiring.get(ConfigKeys.OUTPUTS).stream().map(OutputEntry::name).toList();
+        Config whole = wiring.config().beforeIsolation();
+        List<String> outputs = whole.get(ConfigKeys.OUTPUTS).stream().map(OutputEntry::name).toList();
+        List<String> cutOff = new ArrayList<>();
+        if (wiring.config().isIsolated() && wiring.role().hasIngest()) {
+            FlightEndpoints.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
+            GossipRules.listen(whole).ifPresent(_ -> cutOff.add("cluster"));
+        }
         return new ErasurePages(
-                wiring.get(ConfigKeys.NODE_ID_KEY), erasures, new Neighbours(storage, List.copyOf(endpoints), outputs));
+                wiring.get(ConfigKeys.NODE_ID_KEY), erasures,
+                new Neighbours(storage, List.copyOf(endpoints), outputs, cutOff));
     }
 
     void stop() {

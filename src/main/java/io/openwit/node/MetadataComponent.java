@@ -39,6 +39,11 @@ public final class MetadataComponent {
     /// Does not connect yet. An embedded Postgres starts at its first use, or at [#beginEmbedded].
     static MetadataComponent start(Wiring wiring) throws CommandException {
         long maxBytes = maxBytes(wiring);
+        if (wiring.config().isIsolated() && wiring.config().beforeIsolation().get(ConfigKeys.POSTGRES).isPresent()) {
+            // An embedded Postgres would take the batches and the erasures that are owed to the external one.
+            return new MetadataComponent(
+                    wiring, null, MetadataDatabase.absent("the node runs with --isolated"), maxBytes);
+        }
         if (wiring.get(ConfigKeys.POSTGRES).isEmpty()) {
             MetadataStart embedded = new MetadataStart(wiring);
             return new MetadataComponent(wiring, embedded, embedded.database(), maxBytes);
@@ -148,6 +153,9 @@ public final class MetadataComponent {
 
     /// The last epoch of the node that Postgres knows, or a higher one; see [StartQueries#lastEpoch].
     OptionalLong lastEpoch(NodeId node, boolean hasWal) throws CommandException, InterruptedException {
+        if (embedded == null && !hasWal && wiring.config().isIsolated()) {
+            throw CommandException.usage("--isolated: node.data_dir has no WAL, and a new one needs Postgres");
+        }
         if (embedded != null && !hasWal && !embedded.isNew()) {
             // The node needs the key of this Postgres too, and would wait for ever for one that does not start.
             embedded.await();

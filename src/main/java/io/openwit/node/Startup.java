@@ -8,6 +8,7 @@ import io.openwit.cluster.StartEpoch;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.erase.Bucket;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.handoff.Destination;
@@ -37,6 +38,7 @@ final class Startup {
     private final Predicate<String> gateways;
     private final AdminComponent admin;
     private final ErasureComponent erasure;
+    private final BucketsComponent buckets;
     private final FlowComponent flow;
     private final ObjectsComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
@@ -61,6 +63,7 @@ final class Startup {
         quotas = credentials.quotas();
         gateways = credentials.ofGateways();
         erasure = new ErasureComponent(wiring);
+        buckets = new BucketsComponent(wiring, erasure.erasures());
         admin = new AdminComponent(wiring, erasure);
         flow = new FlowComponent(wiring, quotas);
         objects = new ObjectsComponent(wiring);
@@ -234,6 +237,7 @@ final class Startup {
     private LakeComponent startLake() throws CommandException {
         LakeComponent lake = new LakeComponent(wiring, objects, postgres.orElseThrow());
         stops.add("lake", lake::stop);
+        buckets.turnOn(Bucket.Kind.LAKE, lake.lake().objects());
         lake.start();
         return lake;
     }
@@ -248,15 +252,13 @@ final class Startup {
                         .orElseGet(() -> FlightEndpoints.of(wiring.config())),
                 wiring.get(ConfigKeys.FLIGHT_TOKEN_FILE),
                 storage.map(StorageComponent::inside));
-        Optional<ObjectStore> bucket = wiring.get(ConfigKeys.ARCHIVE_URL).isPresent()
-                ? Optional.of(objects.open(ConfigKeys.ARCHIVE_URL))
-                : Optional.empty();
-        Optional<CopyComponent.Surroundings> ofCopy = wiring.get(ConfigKeys.WAL_COPY_URL).isPresent()
-                ? Optional.of(new CopyComponent.Surroundings(
-                        objects.open(ConfigKeys.WAL_COPY_URL),
+        Optional<ObjectStore> bucket = buckets.open(Bucket.Kind.ARCHIVE, objects);
+        Optional<CopyComponent.Surroundings> ofCopy = buckets.open(Bucket.Kind.COPY, objects)
+                .map(store -> new CopyComponent.Surroundings(
+                        store,
                         () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos())
-                                .orElse(OptionalLong.empty())))
-                : Optional.empty();
+                                .orElse(OptionalLong.empty())));
+        buckets.obeyNotes();
         IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket, ofCopy);
         stops.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());
@@ -293,7 +295,8 @@ final class Startup {
 
     /// The other pages come before the gateway, which may wait for its ingest nodes. The port closes after the gateway,
     /// so that an operator can watch the last requests, and before the components that the pages use.
-    private void showAdminPages(ClusterComponent cluster) {
+    private void showAdminPages(ClusterComponent cluster) throws IOException {
+        buckets.endRestore();
         erasure.start();
         stops.add("erasures", erasure::stop);
         flow.start(admin, cluster, postgres);

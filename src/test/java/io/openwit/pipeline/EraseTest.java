@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
@@ -310,6 +311,117 @@ class EraseTest {
         assertThat(ended.code()).isEqualTo(1);
         assertThat(ended.out()).contains("s1: NOT ERASED", "the pause on n1 ended before this order arrived");
         assertThat(Sql.of(storage).linesByService()).containsEntry("later", 3);
+    }
+
+    @Test
+    void bucketsThatAreTurnedOffAreNamedAndLoseOnlyTheEarlierRowsWhenTheyAreOnAgain() throws Exception {
+        Path data = directory.resolve("data");
+        Path bucket = directory.resolve("bucket");
+        Map<String, String> on = Map.of("lake.warehouse", "file://" + bucket + "/lake",
+                "processing.wal.copy.url", "file://" + bucket + "/copy",
+                "archive.url", "file://" + bucket + "/archive");
+        Map<String, String> settings = Shape.common(data, "n1");
+        settings.putAll(on);
+        settings.put("storage_node.parquet.flush_rows", "1");
+        NodeInJvm node = NodeInJvm.start(directory, "standalone", settings);
+        nodes.add(node);
+        send(node, "acme", MARKER, 0, 2);
+        send(node, "other", "other", 0, 2);
+        await().atMost(LIMIT).until(() -> Files.exists(data.resolve("storage/published")));
+        node.stop();
+        for (String place : List.of("lake", "copy", "archive")) {
+            assertThat(filesWith(bucket.resolve(place), MARKER)).as(place).isNotEmpty();
+        }
+        // Release 0.3.0 has no such directory.
+        new FileDisk().deleteTree(data.resolve("buckets"));
+        node.settings.keySet().removeAll(on.keySet());
+        node.settings.put("archive.url", "file://" + bucket + "/moved");
+        node.startOnNewPorts();
+
+        Ended erased = erase(node, "--tenant", "acme", "--yes", "--wait", "120");
+        send(node, "acme", "later", 2, 3);
+
+        assertThat(erased.code()).isEqualTo(1);
+        assertThat(erased.out()).doesNotContain("NOT FINISHED").contains("NOT ERASED: the lake at an unknown URL",
+                "NOT ERASED: the copy of the WAL at ", "NOT ERASED: the archive at " + on.get("archive.url") + " ");
+
+        node.stop();
+        node.settings.putAll(on);
+        node.startOnNewPorts();
+        send(node, "acme", "later", 5, 1);
+        await().atMost(LIMIT).until(() -> erase(node, "--tenant", "acme", "--status").code() == 0);
+        assertThat(filesWith(bucket, MARKER)).isEmpty();
+        assertThat(Ended.openwit(directory, "lake", "import", "--url", node.url("admin", "").toString()).code())
+                .isZero();
+        node.awaitDone("handoff", LIMIT);
+        assertThat(Sql.of(node).linesByService()).isEqualTo(Map.of("other", 2, "later", 4));
+
+        Ended again = erase(node, "--tenant", "other", "--yes", "--wait", "120");
+        assertThat(again.code()).isEqualTo(1);
+        assertThat(again.out()).contains("NOT ERASED: the archive at file://" + bucket + "/moved ");
+        Files.delete(Path.of(again.out().replaceFirst("(?s).*gone for good, delete (\\S+).*", "$1")));
+        await().atMost(LIMIT).until(() -> erase(node, "--tenant", "other", "--status").code() == 0);
+    }
+
+    @Test
+    void aTrialOfABackupChangesNothingOutsideAndARestoreRepeatsTheErasure() throws Exception {
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            Path data = directory.resolve("data");
+            Path bucket = directory.resolve("bucket");
+            Map<String, String> settings = Shape.common(data, "n1");
+            settings.put("archive.url", "file://" + bucket);
+            settings.put("outputs", "[{name: cloud, otlp: {endpoint: \"" + backend.url() + "\"}}]");
+            backend.answerWith(_ -> Answer.unavailable());
+            NodeInJvm node = NodeInJvm.start(directory, "standalone", settings);
+            nodes.add(node);
+            send(node, "acme", MARKER, 0, 1);
+            send(node, "other", "other", 1, 1);
+            Path backup = directory.resolve("backup");
+            assertThat(Ended.openwit(directory, "backup", backup.toString(), "--data-dir", data.toString()).code())
+                    .isZero();
+            erase(node, "--tenant", "acme", "--yes", "--wait", "0");
+            await().atMost(LIMIT).until(() -> !filesWith(bucket.resolve("erasures"), "openwit erasure").isEmpty());
+            send(node, "acme", "Kd7pL2mQxz", 2, 1);
+            node.stop();
+            backend.answerWith(_ -> Answer.ok());
+            List<Path> shipped = filesWith(bucket, "");
+
+            restore(node, backup, "trial", true);
+            send(node, "other", "other", 3, 1);
+            assertThat(erase(node, "--tenant", "other", "--yes", "--wait", "0").out())
+                    .contains("NOT ERASED: the archive at file://" + bucket, "NOT FINISHED: postgres");
+            node.stop();
+            assertThat(filesWith(bucket, "")).isEqualTo(shipped);
+            assertThat(backend.takenBodies()).isEmpty();
+            node.isIsolated = false;
+            assertThatThrownBy(node::startOnNewPorts).hasStackTraceContaining("tenant acme was erased at");
+
+            restore(node, backup, "restored", false);
+            await().atMost(LIMIT).until(() -> erase(node, "--tenant", "acme", "--status").code() == 0);
+            send(node, "acme", "later", 4, 1);
+            node.stop();
+            node.isIsolated = true;
+            node.startOnNewPorts();
+            send(node, "other", "other", 5, 1);
+            node.stop();
+            node.isIsolated = false;
+            node.startOnNewPorts();
+
+            await().atMost(LIMIT).until(() -> backend.takenBodies().contains("row 5"));
+            assertThat(backend.takenBodies()).containsExactlyInAnyOrder("row 1", "row 4", "row 5");
+            assertThat(Sql.of(node).linesByService()).isEqualTo(Map.of("other", 2, "later", 1));
+            node.close();
+            assertThat(filesWith(bucket, MARKER)).isEmpty();
+            assertThat(filesWith(bucket, "Kd7pL2mQxz")).as("the original's later row").isNotEmpty();
+            assertThat(Ended.openwit(directory, "archive", "verify", "file://" + bucket).code()).isZero();
+        }
+    }
+
+    private void restore(NodeInJvm node, Path backup, String name, boolean isIsolated) throws IOException {
+        copy(backup, directory.resolve(name));
+        node.settings.put("node.data_dir", directory.resolve(name).toString());
+        node.isIsolated = isIsolated;
+        node.startOnNewPorts();
     }
 
     private RunningNode start(String role, Map<String, String> settings) throws IOException {

@@ -26,6 +26,9 @@ public final class NodeInJvm extends RunningNode {
     private NodeRuntime runtime;
     private volatile String diskFailure;
 
+    /// Whether the next start is one with `--isolated`.
+    boolean isIsolated;
+
     private NodeInJvm(Path logDirectory, String role, Optional<Path> file, Map<String, String> settings)
             throws IOException {
         super(settings, Files.createTempFile(logDirectory, role + "-", ".log"));
@@ -54,7 +57,7 @@ public final class NodeInJvm extends RunningNode {
             doors.putAll(captured.call(() -> {
                 Config config = ConfigRules.read(file, assignments(), Optional.of(role), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
-                runtime = new NodeRuntime(config, this::diskFailed);
+                runtime = new NodeRuntime(isIsolated ? config.isolated() : config, this::diskFailed);
                 runtime.start();
                 return runtime.doors();
             }));

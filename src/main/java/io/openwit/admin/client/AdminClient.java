@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonParseException;
 import io.openwit.admin.AdminApi;
+import io.openwit.network.Hosts;
 import io.openwit.process.CommandException;
 import io.openwit.tls.ClientTls;
 import io.openwit.tls.TlsFailure;
@@ -53,7 +54,7 @@ public final class AdminClient implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url, e);
         }
-        if (this.url.getHost() == null) {
+        if (Hosts.of(this.url) == null) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url);
         }
         this.token = token;
@@ -127,7 +128,7 @@ public final class AdminClient implements AutoCloseable {
         token.ifPresent(value -> request.header("Authorization", "Bearer " + value));
         HttpResponse<InputStream> response;
         try {
-            response = exchange(request.uri(target).build());
+            response = exchange(request.uri(Hosts.resolved(target)).build());
         } catch (IOException e) {
             Optional<String> certificate = TlsFailure.words(e);
             if (certificate.isPresent()) {

@@ -3,6 +3,7 @@ package io.openwit.archive.bucket;
 import io.openwit.archive.bucket.Pack.Entry;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
+import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.NodeId;
@@ -20,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -50,11 +52,26 @@ public final class BucketErasure {
     private long dueNanos;
     private volatile Optional<String> waitsFor;
 
-    /// What to erase: all of the tenant's batches that this node has shipped, and those of absent nodes that arrived
-    /// before the order.
+    /// What to erase: all of the tenant's batches that this node has shipped, except those behind its cut, and those of
+    /// absent nodes that arrived before the order.
     ///
     /// @param takingPart the ingest nodes that erase their own objects; the first of them also takes the absent nodes
-    public record Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart) {}
+    /// @param cuts the bucket has batches behind them if it was turned off, or if the node was restored
+    public record Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart, Map<NodeId, BatchId> cuts) {
+        public Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart) {
+            this(tenant, ordered, takingPart, Map.of());
+        }
+
+        private boolean isLater(Entry entry, boolean isOwn) {
+            BatchId id = entry.batch().id();
+            boolean hasArrivedLater = Instant.ofEpochSecond(0, entry.batch().arrivalNanos()).isAfter(ordered);
+            // A disk that was lost before the order may have had higher epochs, so the id alone does not decide.
+            BatchId cut = cuts.getOrDefault(id.node(), id);
+            return isOwn
+                    ? id.compareTo(cut) > 0 && (id.incarnation() == cut.incarnation() || hasArrivedLater)
+                    : hasArrivedLater;
+        }
+    }
 
     BucketErasure(ShipperConfig config, ObjectStore store, Disk disk, Clocks clocks, Order order) {
         this.config = config;
@@ -148,8 +165,8 @@ public final class BucketErasure {
             } catch (NoSuchFileException _) {
                 return; // retention has deleted it
             }
-            List<Entry> kept = all.stream().filter(entry -> !entry.tenant().equals(order.tenant)
-                    || !isOwn && Instant.ofEpochSecond(0, entry.batch().arrivalNanos()).isAfter(order.ordered))
+            List<Entry> kept = all.stream()
+                    .filter(entry -> !entry.tenant().equals(order.tenant) || order.isLater(entry, isOwn))
                     .toList();
             if (kept.size() < all.size()) {
                 // The copy is needed, because each attempt of a put reads its content again.

@@ -1,5 +1,7 @@
 package io.openwit.archive.bucket;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.archive.DayTail.Mark;
 import io.openwit.disk.Disk;
 import io.openwit.objects.ObjectContent;
@@ -12,8 +14,11 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.logging.Logger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// How far each day of this disk is in the bucket: the file `archive/shipped`. A file that is missing, damaged or
 /// about another bucket makes the node ship all its days again.
@@ -25,8 +30,10 @@ import java.util.logging.Logger;
 /// ```
 ///
 /// Owned by the shipper's thread, except for [#of].
-final class ShippedMarks {
+public final class ShippedMarks {
     private static final Logger LOG = Logger.getLogger(ShippedMarks.class.getName());
+    private static final String FILE = "shipped";
+    private static final String FORMAT = "openwit archive shipped 1 ";
 
     private final Disk disk;
     private final Path file;
@@ -37,10 +44,24 @@ final class ShippedMarks {
     /// @param folder `URL/NODE`
     ShippedMarks(Disk disk, Path archive, ObjectUrl folder) {
         this.disk = disk;
-        file = archive.resolve("shipped");
-        format = "openwit archive shipped 1 " + folder;
+        file = archive.resolve(FILE);
+        format = FORMAT + folder;
         if (disk.exists(file)) {
             read();
+        }
+    }
+
+    /// The `archive.url` to which an archive was last shipped; empty if it never was.
+    public static Optional<String> lastUrl(Disk disk, Path archive, String ifUnreadable) {
+        if (!disk.exists(archive.resolve(FILE))) {
+            return Optional.empty();
+        }
+        try (InputStream in = ObjectContent.of(disk, archive.resolve(FILE)).source().open()) {
+            Matcher line = Pattern.compile(FORMAT + "(.+)/").matcher(new String(in.readAllBytes(), UTF_8));
+            return Optional.of(line.lookingAt() ? line.group(1) : ifUnreadable);
+        } catch (IOException e) {
+            LOG.warning("the earlier archive.url is unknown: " + e.getMessage());
+            return Optional.of(ifUnreadable);
         }
     }
 

@@ -20,7 +20,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Which rows of the lake an erasure takes. Other storage nodes may have finished the same erasure, and have published
@@ -35,13 +37,19 @@ public final class ErasedRows implements RowRemoval.Choice {
     private final TenantId tenant;
     private final Erased erased;
     private final Map<NodeId, BatchId> freshCuts = new HashMap<>();
-    private final Map<Run, Long> lastHad = new HashMap<>();
+
+    /// Whether a batch goes that no cut decides.
+    private final Predicate<BatchId> isEarlier;
 
     /// An order as this node has it.
     ///
     /// @param cuts of the ingest nodes that take part. One that gets the order after this node may have the cut of an
     ///     earlier erasure here
-    public record Cuts(TenantId tenant, Instant ordered, List<BatchId> cuts) {}
+    public record Cuts(TenantId tenant, Instant ordered, List<BatchId> cuts) {
+        Cuts without(NodeId node) {
+            return new Cuts(tenant, ordered, cuts.stream().filter(cut -> !cut.node().equals(node)).toList());
+        }
+    }
 
     /// The content of the file.
     ///
@@ -69,11 +77,26 @@ public final class ErasedRows implements RowRemoval.Choice {
         }
     }
 
-    private ErasedRows(TenantId tenant, Erased erased, Limits limits) {
+    private ErasedRows(TenantId tenant, Erased erased, List<BatchId> cuts, Predicate<BatchId> isEarlier) {
         this.tenant = tenant;
         this.erased = erased;
-        limits.fresh.forEach(cut -> freshCuts.put(cut.node(), cut));
+        this.isEarlier = isEarlier;
+        cuts.forEach(cut -> freshCuts.put(cut.node(), cut));
+    }
+
+    private static ErasedRows within(Limits limits, TenantId tenant, Erased erased) {
+        Map<Run, Long> lastHad = new HashMap<>();
         limits.had.forEach(last -> lastHad.merge(Run.of(last), last.sequence(), Math::max));
+        return new ErasedRows(
+                tenant, erased, limits.fresh, id -> id.sequence() <= lastHad.getOrDefault(Run.of(id), -1L));
+    }
+
+    /// For an erasure that reaches the lake long after its order. A sender that was unknown then has only later rows.
+    ///
+    /// @param absent the senders that were known and have made no cut
+    public static ErasedRows late(Cuts order, Erased erased, Set<NodeId> absent) {
+        return new ErasedRows(order.tenant, erased, order.cuts, id -> absent.contains(id.node())
+                || order.cuts.stream().anyMatch(cut -> cut.node().equals(id.node())));
     }
 
     /// Call this when the lander takes no more batches of the tenant.
@@ -83,7 +106,7 @@ public final class ErasedRows implements RowRemoval.Choice {
         Optional<Limits> saved = store.quarantine.readOrKeep(
                 file, KIND, Limits::parse, "the erasure takes all rows of senders without a cut");
         if (saved.isPresent() && saved.get().ordered.equals(order.ordered)) {
-            return new ErasedRows(order.tenant, erased, saved.get());
+            return within(saved.get(), order.tenant, erased);
         }
         List<BatchId> earlier = saved.map(Limits::cuts).orElse(List.of());
         // In the order in which batches move, so that none is missed.
@@ -93,7 +116,7 @@ public final class ErasedRows implements RowRemoval.Choice {
                 order.ordered, order.cuts, order.cuts.stream().filter(cut -> !earlier.contains(cut)).toList(), had);
         store.layout.disk().createDirectories(directory);
         store.layout.disk().replace(file, CheckedText.encode(KIND, limits.lines()));
-        return new ErasedRows(order.tenant, erased, limits);
+        return within(limits, order.tenant, erased);
     }
 
     private static Collection<BatchId> lastLanded(Store store, TenantId tenant) throws IOException {
@@ -121,8 +144,7 @@ public final class ErasedRows implements RowRemoval.Choice {
     private boolean removes(BatchId id) {
         BatchId cut = freshCuts.get(id.node());
         boolean isDecidedByCut = cut != null && (id.epoch() > cut.epoch() || Run.of(id).equals(Run.of(cut)));
-        return erased.covers(tenant, id)
-                || (!isDecidedByCut && id.sequence() <= lastHad.getOrDefault(Run.of(id), -1L));
+        return erased.covers(tenant, id) || (!isDecidedByCut && isEarlier.test(id));
     }
 
     static Optional<BatchId> idOf(String batch) {

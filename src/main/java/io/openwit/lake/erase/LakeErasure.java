@@ -58,8 +58,14 @@ public final class LakeErasure {
 
     /// Fixes which rows go. Call this when the lander takes no more batches of the tenant, and without delay.
     public LakeErasure(Parts parts, ErasedRows.Cuts order, Erased erased) throws IOException {
+        // The WAL of this process has no later batch while the tenant is paused, but a lost one may have had higher
+        // epochs than the cut.
+        this(parts, ErasedRows.open(
+                order.without(parts.rewriter.lake.node()), erased, parts.rewriter.store, parts.ledger));
+    }
+
+    public LakeErasure(Parts parts, ErasedRows rows) {
         this.parts = parts;
-        ErasedRows rows = ErasedRows.open(order, erased, parts.rewriter.store, parts.ledger);
         tables = Stream.of(Signal.values()).map(signal -> new TableErasure(parts, signal, rows)).toList();
     }
 

@@ -8,11 +8,15 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.openwit.disk.FileDisk;
 import io.openwit.erase.Eraser;
+import io.openwit.erase.Erasure;
+import io.openwit.erase.Erasures;
 import io.openwit.lake.TableShape;
 import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.LakeFile;
 import io.openwit.lake.ledger.LakePartition;
 import io.openwit.lake.ledger.LakeSetBackException;
+import io.openwit.model.BatchId;
+import io.openwit.model.NodeId;
 import io.openwit.model.RetentionDays;
 import io.openwit.model.Signal;
 import io.openwit.model.Stepper;
@@ -39,6 +43,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.avro.file.DataFileStream;
@@ -238,6 +243,31 @@ class LakeErasureTest {
             slow.finish(slow.resume());
 
             assertThat(slow.batches()).containsExactly(2, 5, 6, 7);
+        }
+    }
+
+    @Test
+    void lateErasureTakesTheSendersThatWereKnownAtTheOrderUpToTheirCuts() throws Exception {
+        first.land("n0", 4, GONE).publish();
+        BatchId cut = BatchId.parse("n1-5e0f93aa-3-4");
+        Erasure erasure = first.erasures.order(new Erasures.Order(
+                ERASED, "", "test", List.of(cut), Set.of(cut.node()), false, Set.of(cut.node(), new NodeId("n0"))));
+        first.land("n1", 5, GONE).land("n9", 6, GONE).publish();
+
+        first.finish(first.eraser.beginInBucket(erasure));
+
+        assertThat(first.batches()).containsExactly(2, 5, 6);
+    }
+
+    @Test
+    void standaloneNodeErasesWhatItsLostDiskHasPublishedInHigherEpochs() throws Exception {
+        try (ErasingStorage own = new ErasingStorage(lake, "n1", dir)) {
+            BatchId cut = BatchId.parse("n1-0000000a-1-1");
+            own.erasures.order(new Erasures.Order(ERASED, "", "test", List.of(cut), Set.of(cut.node()), false));
+
+            own.finish(own.resume());
+
+            assertThat(own.batches()).containsExactly(2);
         }
     }
 

@@ -1,0 +1,148 @@
+package io.openwit.node;
+
+import io.openwit.archive.bucket.ShippedMarks;
+import io.openwit.backup.Restore;
+import io.openwit.config.Config;
+import io.openwit.config.ConfigKey;
+import io.openwit.config.ConfigKeys;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.disk.Disk;
+import io.openwit.disk.FileDisk;
+import io.openwit.erase.Bucket;
+import io.openwit.erase.Bucket.Kind;
+import io.openwit.erase.ErasureNotes;
+import io.openwit.erase.ErasureNotes.Note;
+import io.openwit.erase.Erasures;
+import io.openwit.erase.UsedBuckets;
+import io.openwit.objects.ObjectStore;
+import io.openwit.objects.ObjectUrl;
+import io.openwit.process.CommandException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+
+/// Tells the erasures of this node which buckets it has used and uses, and what the notes in them say.
+final class BucketsComponent {
+    private static final Logger LOG = Logger.getLogger(BucketsComponent.class.getName());
+
+    /// How long a start waits for the notes of a bucket, before it goes on without them.
+    private static final Duration USUAL_WAIT = Duration.ofSeconds(3);
+
+    /// The same for the first start of a restored backup, which then fails.
+    private static final Duration RESTORED_WAIT = Duration.ofMinutes(5);
+
+    private final Wiring wiring;
+    private final Disk disk = new FileDisk();
+    private final Path data;
+    private final Erasures erasures;
+    private final UsedBuckets buckets;
+
+    BucketsComponent(Wiring wiring, Erasures erasures) throws IOException {
+        this.wiring = wiring;
+        this.erasures = erasures;
+        data = wiring.directory().path();
+        buckets = erasures.buckets();
+        List<Bucket> configured = Stream.of(Kind.values()).flatMap(kind -> configured(kind).stream()).toList();
+        buckets.record(configured, traces(), Restore.origin(disk, data));
+    }
+
+    private static ConfigKey<Optional<ObjectUrl>> keyOf(Kind kind) {
+        return switch (kind) {
+            case LAKE -> ConfigKeys.LAKE_WAREHOUSE;
+            case COPY -> ConfigKeys.WAL_COPY_URL;
+            case ARCHIVE -> ConfigKeys.ARCHIVE_URL;
+        };
+    }
+
+    /// The roles may share a configuration, and use only their part of it.
+    private Optional<Bucket> configured(Kind kind) {
+        Config config = wiring.config().beforeIsolation();
+        return config.get(keyOf(kind))
+                .filter(_ -> kind == Kind.LAKE ? LakeRules.isOn(config) : wiring.role().hasIngest())
+                .map(url -> new Bucket(kind, String.valueOf(kind == Kind.LAKE ? LakeRules.lake(config) : url)));
+    }
+
+    /// What release 0.3.0 leaves of the buckets that it has used.
+    private List<Bucket> traces() {
+        List<Bucket> traces = new ArrayList<>();
+        if (disk.exists(data.resolve("storage/published"))) {
+            traces.add(new Bucket(Kind.LAKE, Bucket.UNKNOWN));
+        }
+        if (disk.exists(data.resolve("wal-copy"))) {
+            traces.add(new Bucket(Kind.COPY, Bucket.UNKNOWN));
+        }
+        ShippedMarks.lastUrl(disk, ArchiveComponent.directory(wiring), Bucket.UNKNOWN)
+                .ifPresent(url -> traces.add(new Bucket(Kind.ARCHIVE, url)));
+        return traces;
+    }
+
+    /// Opens a configured bucket, as [ObjectsComponent#open] does.
+    Optional<ObjectStore> open(Kind kind, ObjectsComponent objects) throws CommandException {
+        Optional<ObjectStore> store =
+                wiring.get(keyOf(kind)).isPresent() ? Optional.of(objects.open(keyOf(kind))) : Optional.empty();
+        store.ifPresent(opened -> turnOn(kind, opened));
+        return store;
+    }
+
+    void turnOn(Kind kind, ObjectStore store) {
+        ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve("erasures/" + buckets.id());
+        buckets.turnOn(
+                configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(ConfigKeys.NODE_ID_KEY)));
+    }
+
+    /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.
+    ///
+    /// @throws CommandException the node would send erased rows out, and cannot delete them without later ones
+    void obeyNotes() throws CommandException, IOException, InterruptedException {
+        boolean isRestored = Restore.isFirstStart(disk, data);
+        for (ErasureNotes notes : buckets.notes()) {
+            for (Note note : read(notes, isRestored)) {
+                if (isRestored) {
+                    erasures.repeat(note.erasure(), notes.node());
+                } else if (!erasures.hasOrderAfter(note.erasure())) {
+                    throw CommandException.usage("the node does not start: tenant " + note.erasure().tenant()
+                            + " was erased at " + note.erasure().ordered() + ", but " + data + " is a copy from before"
+                            + " that, and may have later rows too: start it with --isolated and erase the tenant"
+                            + " again; to keep the tenant's rows, delete " + note.url());
+                }
+            }
+        }
+    }
+
+    private List<Note> read(ErasureNotes notes, boolean isRestored) throws CommandException, InterruptedException {
+        FutureTask<List<Note>> task = new FutureTask<>(() -> notes.readUnknown(erasures));
+        wiring.virtualThreads().execute(task);
+        try {
+            return task.get((isRestored ? RESTORED_WAIT : USUAL_WAIT).toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            String why = "the erasures in " + notes.directory() + " cannot be read: "
+                    + (e.getCause() == null ? "no answer" : e.getCause().getMessage());
+            if (isRestored) {
+                throw CommandException.failed("a restored backup does not start while " + why + "; try again, or"
+                        + " start it once with --isolated and erase the tenants again that were erased since", e);
+            }
+            LOG.warning("the node starts although " + why);
+            return List.of();
+        } finally {
+            task.cancel(true);
+        }
+    }
+
+    /// Call this before the doors open, because the directory may have later rows from then on.
+    void endRestore() throws IOException {
+        if (Restore.isFirstStart(disk, data) && (buckets.notes().isEmpty() || !wiring.role().hasIngest())) {
+            LOG.warning("this backup may have tenants that were erased after it, and no bucket can tell: erase them"
+                    + " again; only --isolated keeps their rows from leaving the node meanwhile");
+        }
+        Restore.endFirstStart(disk, data);
+    }
+}
