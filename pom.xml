@@ -108,6 +108,7 @@
 
     <!-- HTTP: Netty for OTLP, Jetty for the admin port -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId></dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId><artifactId>jetty-server</artifactId><version>${jetty.version}</version>
     </dependency>

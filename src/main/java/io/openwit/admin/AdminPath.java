@@ -224,6 +224,7 @@ public enum AdminPath {
             Access.OPERATOR,
             "`tenant`.",
             "200 with `places`, and with the processes that may have rows too: `senders`, `endpoints` and `outputs`."
+                    + " Also with `watch`, the buckets that are `turned_off`, and what `--isolated` has `cut_off`."
                     + " 400 without a valid tenant. 403 for a tenant's token. 503 if storage is busy."),
     ERASE(
             "POST", "/api/erase",
@@ -231,7 +232,9 @@ public enum AdminPath {
             Access.OPERATOR,
             "`tenant`. `order`: an id of up to 64 letters, digits and hyphens, the same for all nodes. `hold`: `true`"
                     + " as for `/api/erase/hold`. The body has a line for each ingest node that gets the order: its"
-                    + " name, and its `cut` if it has answered already. A single node needs no id and no body.",
+                    + " name, and its `cut` if it has answered already. A single node needs no id and no body."
+                    + " `watch`: as the plan gave it before the first cut; storage then refuses the order with 503 if"
+                    + " it has a later row.",
             "200 as for `/api/erase/state`. 400 for a malformed tenant, id or line. 403 for a tenant's token."
                     + " 413 for too many lines. 503 if the order cannot be recorded; nothing has changed then."),
     ERASE_HOLD(
@@ -246,8 +249,8 @@ public enum AdminPath {
             Access.OPERATOR,
             "`tenant`.",
             "200 with `ordered` (null without an erasure), `order`, `cut`, `finished`, `paused`, the places that are"
-                    + " `done`, and what the `unfinished` ones wait for. 400 without a valid tenant. 403 for a"
-                    + " tenant's token.");
+                    + " `done`, what the `unfinished` ones wait for, and the buckets that are `turned_off` and not"
+                    + " erased. 400 without a valid tenant. 403 for a tenant's token.");
 
     private static final String ID = "ID";
 
