@@ -63,7 +63,7 @@ public final class SoleWriter {
         otherNames = names;
     }
 
-    /// @throws IOException another installation was running some seconds ago, or the warehouse is away
+    /// Fails if another installation was running some seconds ago.
     public static void check(Lake lake) throws IOException {
         if (isShared(lake)) {
             throw new IOException(finding(lake));

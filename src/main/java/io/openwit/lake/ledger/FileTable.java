@@ -80,6 +80,7 @@ final class FileTable {
                 LakeFile.decodeBounds(row.getString("bounds")));
     }
 
+    /// A commit in the future was dated by a clock that was ahead, so it is dated again.
     void prune(Signal signal, long mark, Duration keep) throws SQLException {
         Statements.update(connection, """
                 update openwit_lake_files set committed_at = clock_timestamp()
