@@ -261,9 +261,10 @@ public enum Alarm {
             "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
     LAKE_SET_BACK(
             "lake-set-back", CRITICAL,
-            "Postgres or the catalog is older than the lake, because it was restored. No node publishes, commits or"
-                    + " deletes, and rows wait in the WAL.",
-            "Run `./openwit lake repair`."),
+            "Postgres or the catalog is older than the lake, because it was restored or because another installation"
+                    + " writes to the same tables. No node publishes, commits or deletes, and rows wait in the WAL.",
+            "Run `./openwit lake repair`. If the alarm names another installation, stop one of the two, and give it"
+                    + " another `lake.warehouse` or `lake.namespace`."),
     LAKE_TENANT_DAYS_FAILED(
             "lake-tenant-days-failed", WARNING,
             "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries"
@@ -426,8 +427,8 @@ public enum Alarm {
     STORAGE_ROWS_LOST(
             "storage-rows-lost", CRITICAL,
             "An endpoint lacks rows that it had acknowledged to this ingest node, usually because its storage started"
-                    + " with an empty or older disk. The alarm gives their number, tenants and times of arrival, and"
-                    + " survives restarts.",
+                    + " with an empty or older disk, or without its `lake.warehouse`. The alarm gives their number,"
+                    + " tenants and times of arrival, and survives restarts.",
             "Run the `archive restore` command that the alarm names. The alarm ends when the rows are back. To accept"
                     + " the loss, delete the file in `DATA_DIR/losses` that it names."),
     STORAGE_SET_BACK(
