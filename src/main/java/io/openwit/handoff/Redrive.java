@@ -42,7 +42,7 @@ public final class Redrive {
                 stored.add(id);
             }
 
-            /// The answer does not name the rejected rows, so a letter that stayed would repeat the others.
+            // The answer does not name the rejected rows, so a letter that stayed would repeat the others.
             @Override
             public void answeredInPart(BatchId id) throws IOException {
                 letters.remove(id);

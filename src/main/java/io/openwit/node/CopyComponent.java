@@ -117,6 +117,7 @@ final class CopyComponent {
                         .<LongSupplier>map(each -> each::doneBytes)
                         .toList(),
                 outputs.positions());
+        boolean wasOn = disk.exists(wal.followers().path(CopyFollower.NAME));
         wal.followers().begin(CopyFollower.NAME, new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
         follower = wal.follower(CopyFollower.NAME, true);
         SkippedRanges ofCopy = new SkippedRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
@@ -124,6 +125,9 @@ final class CopyComponent {
                 place, around.store, follower, recipients, ofCopy,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
                 wiring.telemetry());
+        if (wasOn) {
+            copy.resumeBefore(wal.durable());
+        }
         recovering = new RecoveringNode(wiring, disk, wal, recipients.passed(), handoff, outputs);
         for (Map.Entry<OutputDirectory, Handoff> output : outputs.handoffs().entrySet()) {
             skippers.add(new Skipper.Output(output.getKey(), watch(disk, directory, output.getValue(), wal)));

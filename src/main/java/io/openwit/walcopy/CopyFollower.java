@@ -70,6 +70,9 @@ public final class CopyFollower implements Stepper {
     /// The ranges that the follower has skipped since its last commit.
     private final List<WalRange> damage = new ArrayList<>();
 
+    /// See [#resumeBefore]; 0 after the first frame.
+    private long resumedTo;
+
     /// Whether a failure has come between reading a frame and packing it.
     private boolean isCursorAhead;
 
@@ -118,9 +121,17 @@ public final class CopyFollower implements Stepper {
         follower.listen(this::noteDamage);
     }
 
+    /// Says that the start before this one had the copy too. Damage at the follower's first position then costs the
+    /// copy nothing, because that start has acknowledged only what it had stored. Call this before the first step.
+    ///
+    /// @param walEnd where the WAL ended at this start
+    public void resumeBefore(WalPosition walEnd) {
+        resumedTo = walEnd.bytes();
+    }
+
     private void noteDamage(long from, long to) {
         long first = Math.max(from, readTo.bytes());
-        if (first < to) {
+        if (first < to && to > resumedTo) {
             damage.add(new WalRange(first, to));
         }
     }
@@ -249,6 +260,7 @@ public final class CopyFollower implements Stepper {
             packedTo = frame.end().bytes();
         }
         readTo = frame.end();
+        resumedTo = 0;
         if (batches.isEmpty()) {
             uploads.newest().ifPresentOrElse(last -> last.covers = readTo, () -> follower.advance(readTo));
         }

@@ -128,7 +128,8 @@ public final class CopyRepair {
                 if (ofCopy.all().stream().anyMatch(own -> own.span().overlaps(span))) {
                     lack = Optional.of("the damage is older than the copy");
                 }
-                finish(isReached ? lack : lack.or(() -> Optional.of("no object has a batch of these positions")));
+                String unknown = "it has no batch there, so the WAL had none either, or its objects are gone";
+                finish(isReached ? lack : lack.or(() -> Optional.of(unknown)));
             }
             skipper.skipped().remove(record);
         }

@@ -68,6 +68,20 @@ class CopyRepairTest {
     }
 
     @Test
+    void aBatchThatWasCopiedJustBeforeACrashCountsAsFilled() throws IOException {
+        world.clocks.passSeconds(1);
+        world.copyAll();
+        Stream.of("e", "f").forEach(world::accept);
+        world.damage(4);
+        world.crash();
+
+        world.run(MINUTE);
+
+        assertThat(world.output.rows()).containsExactlyInAnyOrder("a", "b", "c", "d", "e", "f");
+        assertThat(gaps()).isEmpty();
+    }
+
+    @Test
     void aBatchThatTheCopyLacksTooIsStillTold() throws IOException {
         world.damage(1);
         world.bucket.objects.remove(world.bucket.keys().get(1));

@@ -135,6 +135,7 @@ final class CopyWorld implements AutoCloseable {
         copy = new CopyFollower(
                 place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks, random,
                 telemetry);
+        copy.resumeBefore(wal.durable());
         SkippedRanges ofStorage = new SkippedRanges(disk, SKIPPED, toStorage, wal.start());
         SkippedRanges ofOutput = new SkippedRanges(disk, SKIPPED, toOutput, wal.start());
         listen(toStorage, ofStorage);
