@@ -228,6 +228,14 @@ final class IngestComponent {
         }
         Follower toPostgres = wal.follower(METASTORE, false);
         followers.add(toPostgres);
+        if (wiring.config().isIsolated()) {
+            // The WAL keeps rows only for open followers, so those that are cut off stay open and never move.
+            for (String name : wal.followers().positions().keySet()) {
+                if (followers.stream().noneMatch(open -> open.name().equals(name))) {
+                    followers.add(wal.follower(name, true));
+                }
+            }
+        }
         metastore = metastore(toPostgres, hadWal);
         losses = handoff.isPresent()
                 ? Optional.of(new LossComponent(wiring, disk, node, hadWal, handoff.get(), toPostgres, metadata))
