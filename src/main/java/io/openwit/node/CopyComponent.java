@@ -134,7 +134,8 @@ final class CopyComponent {
         }
         List<Handoff> toStorage = handoff.map(HandoffComponent::handoffs).orElse(List.of());
         for (int i = 0; i < toStorage.size(); i++) {
-            skippers.add(new Skipper.Endpoint(recipients.endpoints().get(i), watch(disk, directory, toStorage.get(i), wal)));
+            Destination to = recipients.endpoints().get(i);
+            skippers.add(new Skipper.Endpoint(to, watch(disk, directory, toStorage.get(i), wal)));
         }
         Alarms alarms = wiring.telemetry().alarms();
         recovery = new CopyRecovery(

@@ -24,7 +24,8 @@ public record CopyPlace(ObjectUrl node, long epoch, int incarnation) {
     static Optional<CopyPlace> parse(ObjectUrl node, String name) {
         Matcher parts = NAME.matcher(name);
         return parts.matches()
-                ? Optional.of(new CopyPlace(node, Long.parseLong(parts.group(1)), HexFormat.fromHexDigits(parts.group(2))))
+                ? Optional.of(
+                        new CopyPlace(node, Long.parseLong(parts.group(1)), HexFormat.fromHexDigits(parts.group(2))))
                 : Optional.empty();
     }
 

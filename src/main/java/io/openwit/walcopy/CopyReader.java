@@ -83,7 +83,8 @@ final class CopyReader {
         long high = start.end();
         while (low < high) {
             long middle = (low + high) >>> 1;
-            if (download(middle, false).flatMap(Content::head).map(its -> its.end() > position).orElse(isUnknownBeyond)) {
+            Optional<CopyHead> found = download(middle, false).flatMap(Content::head);
+            if (found.map(its -> its.end() > position).orElse(isUnknownBeyond)) {
                 high = middle;
             } else {
                 low = middle + 1;

@@ -92,7 +92,8 @@ public final class CopyRecovery implements Stepper {
     /// @param first the first object that may have some
     /// @param end the number behind the last such object
     /// @param onReached as [CopyReplay.Listener#reached]
-    record Part(long first, long end, Predicate<CopiedBatch> isOwed, LongConsumer onReached, Consumer<String> onDamage) {}
+    record Part(
+            long first, long end, Predicate<CopiedBatch> isOwed, LongConsumer onReached, Consumer<String> onDamage) {}
 
     /// @param executor runs the downloads
     public CopyRecovery(
@@ -234,7 +235,8 @@ public final class CopyRecovery implements Stepper {
                 try {
                     replay(reader, debt, first, isLost);
                 } catch (IOException e) {
-                    fail(whyNot, "acknowledged rows in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
+                    fail(whyNot,
+                            "acknowledged rows in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
                 }
             }
         }
@@ -256,7 +258,8 @@ public final class CopyRecovery implements Stepper {
             case CopyDebt.ToOutput(OutputMark output) -> node.output(output.name());
         };
         LongConsumer onReached = number -> numbers.merge(debt.toString(), number, Math::max);
-        Part part = new Part(from, Long.MAX_VALUE, isLost.and(debt::includes), onReached, line -> noteDamage(place, line));
+        Part part =
+                new Part(from, Long.MAX_VALUE, isLost.and(debt::includes), onReached, line -> noteDamage(place, line));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
         Progress progress = send(reader, part, target, debt.toString());
         LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + debt + " batches="

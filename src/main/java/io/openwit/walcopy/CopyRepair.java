@@ -187,7 +187,8 @@ public final class CopyRepair {
                 gap.get().remove(output.files.disk());
             }
             alarms.raise(Alarm.WAL_DAMAGED, "repair for " + skipper, "the copy of the WAL has filled" + what);
-            LOG.info("repaired from the copy of the WAL: from=" + span.first() + " end=" + span.end() + " to=" + skipper);
+            LOG.info("repaired from the copy of the WAL: from=" + span.first() + " end=" + span.end() + " to="
+                    + skipper);
         }
     }
 }

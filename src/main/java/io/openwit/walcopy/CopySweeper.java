@@ -168,8 +168,8 @@ public final class CopySweeper implements Stepper {
         List<CopiedStart> starts = CopiedStart.list(store, place.node());
         telemetry.metrics().walCopy.objects.set((double) starts.stream().mapToLong(CopiedStart::objects).sum());
         telemetry.metrics().walCopy.objectBytes.set((double) starts.stream().mapToLong(CopiedStart::bytes).sum());
-        CopiedStart own =
-                starts.stream().filter(start -> start.place().equals(place)).findFirst().orElse(CopiedStart.empty(place));
+        CopiedStart own = starts.stream().filter(start -> start.place().equals(place)).findFirst()
+                .orElse(CopiedStart.empty(place));
         List<CopiedStart> others = starts.stream().filter(start -> !start.place().equals(place)).toList();
         reportVanished(own, storedEnd, others);
         boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
