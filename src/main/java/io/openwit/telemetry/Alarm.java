@@ -325,9 +325,10 @@ public enum Alarm {
                     + " `./openwit deadletter set-aside ID --output NAME` moves it out of the way."),
     OUTPUT_GAP(
             "output-gap", WARNING,
-            "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The archive has them until their"
-                    + " day expires.",
-            "Send them with the `./openwit archive restore` that the alarm shows, or delete the files of the gaps."),
+            "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
+                    + " archive has them until their day expires.",
+            "Send them with the `./openwit archive restore` that the alarm shows, or delete the files of the gaps. The"
+                    + " node fills damaged batches from a copy of the WAL by itself."),
     OUTPUT_HEADERS_FILE(
             "output-headers-file", WARNING,
             "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in force.",
@@ -336,7 +337,8 @@ public enum Alarm {
             "output-partial-success", WARNING,
             "The backend of an output has taken a request, but has rejected some of its rows without naming them."
                     + " They are not sent again. The alarm ends ten minutes after the last such answer.",
-            "Read the backend's reason in the alarm. The archive has the rows."),
+            "Read the backend's reason in the alarm. The archive has the rows, unless they came from the copy of the"
+                    + " WAL."),
     OUTPUT_REMOVED(
             "output-removed", WARNING,
             "An output is not configured any more, and still has dead letters.",
@@ -485,28 +487,29 @@ public enum Alarm {
                     + " rows with one copy meanwhile, start the node without the key."),
     WAL_COPY_NOT_SWEPT(
             "wal-copy-not-swept", WARNING,
-            "Objects at `processing.wal.copy.url` cannot be listed or deleted, or belong to a later start with this"
-                    + " node's name. They pile up, and the batches of a lost WAL may wait among them.",
-            "Bring back the bucket, or give the node's keys the rights to list and delete. Give each node its own"
-                    + " `node.id`."),
+            "Objects at `processing.wal.copy.url` cannot be listed or deleted. They pile up, and the batches of a"
+                    + " lost WAL may wait among them.",
+            "Bring back the bucket, or give the node's keys the rights to list and delete."),
     WAL_COPY_RECOVERY_FAILING(
             "wal-copy-recovery-failing", CRITICAL,
-            "Batches of an earlier start are only at `processing.wal.copy.url`, and cannot be read or sent. They stay"
-                    + " there, and the node tries again.",
+            "Acknowledged rows of an earlier start, or of a damaged part of the WAL, are only at"
+                    + " `processing.wal.copy.url`, and cannot be read or sent. They stay there, and the node tries"
+                    + " again.",
             "Bring back the bucket, the endpoint or the output that the alarm names. To give the batches up, delete"
-                    + " the directory that it names."),
+                    + " the directory or file that it names."),
     WAL_COPY_SHARED(
             "wal-copy-shared", CRITICAL,
             "Another running node has the same `node.id` and `processing.wal.copy.url`, or objects with undelivered"
                     + " rows have vanished. A lost disk may then lose rows.",
-            "Give each node its own `node.id`, and let no other program delete below the URL."),
+            "Give each node its own `node.id`, and let no other program delete below the URL. If the other node is"
+                    + " gone, send its rows with the command in the alarm."),
     WAL_DAMAGED(
             "wal-damaged", CRITICAL,
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit"
                     + " archive restore`, once for each endpoint, sends what the archive has. Then remove those"
-                    + " files. With `processing.wal.copy.url`, run `./openwit wal replay URL/NODE` at once, before the"
-                    + " node deletes the objects."),
+                    + " files. With `processing.wal.copy.url`, the node sends the skipped batches from the copy by"
+                    + " itself, and the alarm says whether it has filled them."),
     WAL_END_MISSING(
             "wal-end-missing", CRITICAL,
             "The WAL ends before a position that a follower had reached: its last segment is missing or was never"
@@ -539,8 +542,8 @@ public enum Alarm {
             "wal-segment-missing", CRITICAL,
             "Another program has deleted a segment of the WAL.",
             "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each endpoint, sends"
-                    + " what the archive has. With `processing.wal.copy.url`, run `./openwit wal replay URL/NODE` at"
-                    + " once, before the node deletes the objects.");
+                    + " what the archive has. With `processing.wal.copy.url`, the node sends the skipped batches"
+                    + " from the copy by itself.");
 
     private final String label;
     private final String placeholder;
