@@ -361,8 +361,8 @@ public final class Erasures implements Erased, Stepper {
                 hasFinishedSome |= advance(tenant, run, place);
             }
             for (String name : requireNonNull(files.find(tenant)).owed()) {
-                hasFinishedSome |=
-                        attempt(tenant, run, name, own -> own.withoutOwed(name), () -> advanceBucket(tenant, run, name));
+                hasFinishedSome |= attempt(
+                        tenant, run, name, own -> own.withoutOwed(name), () -> advanceBucket(tenant, run, name));
             }
             report(tenant, run);
         }

@@ -403,6 +403,10 @@ class EraseTest {
             node.isIsolated = true;
             node.startOnNewPorts();
             send(node, "other", "other", 5, 1);
+            // An erasure makes the WAL drop each segment that no follower needs.
+            erase(node, "--tenant", "nobody", "--yes", "--wait", "0");
+            await().atMost(LIMIT).until(() -> node.admin("/api/erase/state?tenant=nobody")
+                    .contains("wait for output:cloud"));
             node.stop();
             node.isIsolated = false;
             node.startOnNewPorts();

@@ -1,6 +1,7 @@
 package io.openwit.lake.erase;
 
 import io.openwit.lake.LakeTable;
+import io.openwit.lake.SoleWriter;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import org.apache.iceberg.io.CloseableIterable;
 /// @param affected none of them can join the table any more
 record Purge(Rewriter rewriter, Signal signal, UrlSet affected) {
     void run() throws IOException {
+        SoleWriter.check(rewriter.lake);
         LakeTable table = rewriter.current(signal);
         Table iceberg = table.iceberg();
         checkNotHeld(table);

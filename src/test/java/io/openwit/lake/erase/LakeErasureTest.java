@@ -226,7 +226,7 @@ class LakeErasureTest {
 
         assertThat(first.batches()).containsExactly(2, 4, 5);
         assertThat(dataWithTenant()).isEmpty();
-        assertThat(failure).hasMessageContaining("ValidationException");
+        assertThat(failure).hasMessageContaining("ancestry validation failed");
     }
 
     @Test
