@@ -111,11 +111,11 @@ public final class GrpcChannels {
 
         private SocketAddress at(InetAddress address) {
             return proxy.<SocketAddress>map(via -> HttpConnectProxiedSocketAddress.newBuilder()
-                            .setProxyAddress(new InetSocketAddress(address, via.port()))
-                            .setTargetAddress(server)
-                            .setUsername(via.user().orElse(null))
-                            .setPassword(via.password())
-                            .build())
+                    .setProxyAddress(new InetSocketAddress(address, via.port()))
+                    .setTargetAddress(server)
+                    .setUsername(via.user().orElse(null))
+                    .setPassword(via.password())
+                    .build())
                     .orElseGet(() -> new InetSocketAddress(address, server.getPort()));
         }
     }

@@ -40,9 +40,9 @@ final class BucketKeys implements AwsCredentialsProvider {
 
     BucketKeys(Optional<Path> file) {
         source = file.<AwsCredentialsProvider>map(path -> ProfileCredentialsProvider.builder()
-                        .profileFile(ProfileFileSupplier.reloadWhenModified(path, ProfileFile.Type.CREDENTIALS))
-                        .profileName("default")
-                        .build())
+                .profileFile(ProfileFileSupplier.reloadWhenModified(path, ProfileFile.Type.CREDENTIALS))
+                .profileName("default")
+                .build())
                 .orElseGet(BucketKeys::ofEnvironment);
     }
 

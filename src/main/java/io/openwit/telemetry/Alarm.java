@@ -148,7 +148,8 @@ public enum Alarm {
             "Read `DATA_DIR/postgres/server.log`, repair the cause, and restart the node."),
     ERASURE_UNFINISHED(
             "erasure-unfinished", WARNING,
-            "The erasure of a tenant has run for more than a minute, or its file is damaged.",
+            "The erasure of a tenant has run for more than a minute, is owed to a bucket that is turned off, or has a"
+                    + " damaged file.",
             "Remove what the detail says that it waits for. The node then finishes the erasure by itself."),
     FINGERPRINT_KEY_CHANGED(
             "fingerprint-key-changed", WARNING,

@@ -657,7 +657,8 @@ class IngestNodeTest {
         open().wal().follower("handoff", true);
         consume(TestBatches.ofBytes(new TenantId("other"), "first", 1_000));
         int taken = 0;
-        while (consume(TestBatches.ofBytes(new TenantId("flood"), "row " + taken, 60_000)) instanceof Outcome.Accepted) {
+        while (consume(
+                TestBatches.ofBytes(new TenantId("flood"), "row " + taken, 60_000)) instanceof Outcome.Accepted) {
             taken++;
             node.keeper().step();
         }

@@ -144,7 +144,8 @@ class CopyReplayCommandTest {
             Ended replay = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs);
 
             assertThat(replay.code()).as(replay.out()).isEqualTo(1);
-            assertThat(replay.out()).contains("0 answered", "rows: 6 taken, 0 refused, 4 rejected in a partial success");
+            assertThat(replay.out()).contains("0 answered",
+                    "rows: 6 taken, 0 refused, 4 rejected in a partial success");
             assertThat(replay.errors()).contains("too old");
             try (NodeInJvm node = nodes.start(settings)) {
                 awaitAlarm(node, "output-partial-success", "has rejected 4 rows", "too old");

@@ -90,7 +90,8 @@ class CopyRepairTest {
 
         assertThat(world.output.rows()).containsExactly("a", "c", "d");
         assertThat(gaps()).hasSize(1);
-        assertThat(world.alarms().get("wal-damaged")).contains("cannot fill", "is missing").doesNotContain("has filled");
+        assertThat(world.alarms().get("wal-damaged")).contains("cannot fill", "is missing")
+                .doesNotContain("has filled");
     }
 
     @Test

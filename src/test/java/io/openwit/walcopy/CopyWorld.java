@@ -133,7 +133,8 @@ final class CopyWorld implements AutoCloseable {
         Follower toCopy = wal.follower(CopyFollower.NAME, true);
         SkippedRanges ofCopy = new SkippedRanges(disk, SKIPPED, toCopy, wal.start());
         copy = new CopyFollower(
-                place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks, random,
+                place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks,
+                random,
                 telemetry);
         copy.resumeBefore(wal.durable());
         SkippedRanges ofStorage = new SkippedRanges(disk, SKIPPED, toStorage, wal.start());
@@ -148,7 +149,8 @@ final class CopyWorld implements AutoCloseable {
                 ofCopy, telemetry.alarms());
         recovery = new CopyRecovery(bucket, new Recovering(wal.ends()), repair, Runnable::run, clocks, telemetry);
         List<CopyPlace> earlier =
-                wal.ends().keySet().stream().map(each -> new CopyPlace(NODE, each.epoch(), each.incarnation())).toList();
+                wal.ends().keySet().stream().map(each -> new CopyPlace(NODE, each.epoch(), each.incarnation()))
+                        .toList();
         roll = new RollCall(
                 rolls, new RollCall.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")), clocks,
                 telemetry.alarms());

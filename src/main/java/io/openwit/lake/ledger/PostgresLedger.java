@@ -148,8 +148,8 @@ public final class PostgresLedger implements Ledger {
 
     /// Empty while the lease is free.
     public Optional<String> leaseHolder() throws IOException {
-        return transaction(connection ->
-                value(connection, String.class, "select holder from openwit_lake_lease where ends_at > now()"));
+        return transaction(connection -> value(connection, String.class,
+                "select holder from openwit_lake_lease where ends_at > now()"));
     }
 
     @Override

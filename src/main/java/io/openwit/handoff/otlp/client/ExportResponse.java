@@ -64,7 +64,8 @@ final class ExportResponse {
                 switch (enterMember(json)) {
                     case "partialsuccess" -> partial = partialSuccess(json);
                     case "error", "errors" -> isSound = json.getText().matches("null|false|");
-                    default -> {}
+                    default -> {
+                    }
                 }
             }
             return !isSound || json.nextToken() != null ? Optional.empty() : isEmpty ? Optional.of(ALL_ROWS) : partial;
