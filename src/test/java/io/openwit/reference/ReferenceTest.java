@@ -52,12 +52,13 @@ class ReferenceTest {
         all.assertAll();
     }
 
-    /// The list was taken from the source and the build of that release. Never remove a line from it.
+    /// The list was taken from the build of that release, and includes the names of the earlier ones. Never remove
+    /// a line from it.
     @Test
-    void everyNameOfRelease50c5db9IsStillThere() throws IOException {
+    void everyNameOfRelease2fb4643IsStillThere() throws IOException {
         Set<String> present = pages.stream().flatMap(Page::names).collect(Collectors.toSet());
 
-        List<String> released = Files.readAllLines(Path.of("src/test/resources/reference/names-of-50c5db9.txt"));
+        List<String> released = Files.readAllLines(Path.of("src/test/resources/reference/names-of-2fb4643.txt"));
 
         assertThat(released).isNotEmpty().filteredOn(name -> !present.contains(name)).as("names that are gone")
                 .isEmpty();
