@@ -58,11 +58,13 @@ public record Erasure(
 
     boolean covers(BatchId batch) {
         BatchId cut = cuts.get(batch.node());
+        return cut != null && isUpTo(cut, batch);
+    }
+
+    static boolean isUpTo(BatchId cut, BatchId batch) {
         // A directory that was restored from a backup can repeat an epoch, but then has another incarnation.
-        return cut != null && (batch.epoch() < cut.epoch()
-                || batch.epoch() == cut.epoch()
-                        && batch.incarnation() == cut.incarnation()
-                        && batch.sequence() <= cut.sequence());
+        return batch.epoch() < cut.epoch() || batch.epoch() == cut.epoch()
+                && batch.incarnation() == cut.incarnation() && batch.sequence() <= cut.sequence();
     }
 
     boolean isFinished() {

@@ -94,7 +94,7 @@ final class BucketsComponent {
     }
 
     void turnOn(Kind kind, ObjectStore store) {
-        ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve("erasures/" + buckets.id());
+        ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve(ErasureNotes.DIRECTORY + "/" + buckets.id());
         buckets.turnOn(
                 configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(ConfigKeys.NODE_ID_KEY)));
     }

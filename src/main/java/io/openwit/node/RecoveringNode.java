@@ -1,9 +1,14 @@
 package io.openwit.node;
 
+import io.openwit.config.ConfigKeys;
 import io.openwit.disk.Disk;
+import io.openwit.erase.ErasureNotes;
 import io.openwit.handoff.AnsweredBatches;
 import io.openwit.handoff.Destination;
+import io.openwit.model.BatchId;
 import io.openwit.model.Erased;
+import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
@@ -19,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /// Leads the recovery from the copy of the WAL to this node's endpoints, outputs and dead letters. Owned by the thread
 /// of the recovery.
@@ -33,6 +39,7 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
     static final String DIRECTORY = "wal-copy";
     private static final String ANSWERED = ".answered";
 
+    private final Wiring wiring;
     private final Disk disk;
     private final Path directory;
     private final Erased erased;
@@ -50,6 +57,7 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
             Wiring wiring, Disk disk, Wal wal, long passed, Optional<HandoffComponent> handoff,
             OutputsComponent outputs)
             throws IOException {
+        this.wiring = wiring;
         this.disk = disk;
         this.handoff = handoff;
         this.outputs = outputs;
@@ -75,6 +83,12 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
     @Override
     public Erased erased() {
         return erased;
+    }
+
+    @Override
+    public BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException {
+        return ErasureNotes.erasedBy(
+                wiring.get(ConfigKeys.NODE_ID_KEY), store, wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow());
     }
 
     @Override

@@ -2,9 +2,11 @@ package io.openwit.walcopy;
 
 import io.openwit.handoff.Destination;
 import io.openwit.model.Backoff;
+import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Erased;
 import io.openwit.model.Stepper;
+import io.openwit.model.TenantId;
 import io.openwit.model.Wakeup;
 import io.openwit.objects.ObjectStore;
 import io.openwit.telemetry.Alarm;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -77,6 +80,9 @@ public final class CopyRecovery implements Stepper {
         long keptOf(CopyPlace start);
 
         Erased erased();
+
+        /// The batches that the node has erased on a disk that it may have lost, by the notes in the store.
+        BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException;
 
         /// The present way to an endpoint of an earlier start.
         CopyTarget endpoint(Destination earlier) throws IOException;
@@ -218,7 +224,9 @@ public final class CopyRecovery implements Stepper {
     private void recover(CopiedStart start, List<String> whyNot) throws InterruptedException {
         CopyPlace place = start.place();
         CopyReader reader;
+        BiPredicate<TenantId, BatchId> erased;
         try {
+            erased = node.erasedEarlier(store);
             reader = open(start);
             reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
         } catch (IOException e) {
@@ -230,7 +238,7 @@ public final class CopyRecovery implements Stepper {
             CopyHead head = reader.head().get();
             long kept = node.keptOf(place);
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
-            Predicate<CopiedBatch> isLost = batch -> batch.position() >= kept;
+            Predicate<CopiedBatch> isLost = batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
             for (CopyDebt debt : CopyDebt.all(head)) {
                 try {
                     replay(reader, debt, first, isLost);

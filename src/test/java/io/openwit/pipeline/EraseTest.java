@@ -421,6 +421,33 @@ class EraseTest {
         }
     }
 
+    @Test
+    void aReplacementOnAnEmptyDiskRecoversNoRowOfAnUnfinishedErasure() throws Exception {
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            Path copy = directory.resolve("copy");
+            Map<String, String> settings = Shape.common(directory.resolve("lost"), "n1");
+            settings.put("processing.wal.copy.url", "file://" + copy);
+            settings.put("outputs", "[{name: cloud, otlp: {endpoint: \"" + backend.url() + "\"}}]");
+            backend.answerWith(_ -> Answer.unavailable());
+            NodeInJvm node = NodeInJvm.start(directory, "standalone", settings);
+            nodes.add(node);
+            send(node, "other", "other", 0, 1);
+            send(node, "acme", MARKER, 1, 1);
+            erase(node, "--tenant", "acme", "--yes", "--wait", "0");
+            await().atMost(LIMIT).until(() -> !filesWith(copy.resolve("erasures"), "openwit erasure").isEmpty());
+            send(node, "acme", "later", 2, 1);
+            node.stop();
+            backend.answerWith(_ -> Answer.ok());
+
+            node.settings.put("node.data_dir", directory.resolve("empty").toString());
+            node.startOnNewPorts();
+
+            await().atMost(LIMIT).until(() -> backend.takenBodies().containsAll(List.of("row 0", "row 2")));
+            assertThat(Sql.of(node).linesByService()).isEqualTo(Map.of("other", 1, "later", 1));
+            assertThat(backend.takenBodies()).hasSize(2);
+        }
+    }
+
     private void restore(NodeInJvm node, Path backup, String name, boolean isIsolated) throws IOException {
         copy(backup, directory.resolve(name));
         node.settings.put("node.data_dir", directory.resolve(name).toString());

@@ -14,10 +14,12 @@ import io.openwit.ingest.IngestConfig;
 import io.openwit.ingest.IngestNode;
 import io.openwit.ingest.SteppedNode;
 import io.openwit.model.Batch;
+import io.openwit.model.BatchId;
 import io.openwit.model.Erased;
 import io.openwit.model.NodeId;
 import io.openwit.model.Outcome;
 import io.openwit.model.TenantId;
+import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.output.OutputDirectory;
 import io.openwit.output.OutputGap;
@@ -40,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.function.BiPredicate;
 
 /// A node with a copy of its WAL, without threads, and all that outlives its process: disk, bucket, storage and one
 /// output. Storage is on the node's disk until [#publish].
@@ -191,6 +194,11 @@ final class CopyWorld implements AutoCloseable {
         @Override
         public Erased erased() {
             return Erased.NOTHING;
+        }
+
+        @Override
+        public BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) {
+            return (_, _) -> false;
         }
 
         @Override
