@@ -101,11 +101,6 @@ public final class Erasures implements Erased, Stepper {
     public record Order(
             TenantId tenant, String id, String client, List<BatchId> cuts, Set<NodeId> takingPart, boolean isHeld,
             Set<NodeId> senders) {
-        public Order(
-                TenantId tenant, String id, String client, List<BatchId> cuts, Set<NodeId> takingPart, boolean isHeld) {
-            this(tenant, id, client, cuts, takingPart, isHeld, Set.of());
-        }
-
         public Order {
             if (!id.matches("[0-9A-Za-z-]{0,64}")) {
                 throw new IllegalArgumentException("the id of an order has at most 64 letters, digits and hyphens");

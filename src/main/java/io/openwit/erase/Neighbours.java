@@ -21,10 +21,6 @@ import org.jspecify.annotations.Nullable;
 /// @param cutOff the endpoints and the cluster that the node has but for `--isolated`
 public record Neighbours(
         Optional<StorageNode> storage, List<HandoffConfig> endpoints, List<String> outputs, List<String> cutOff) {
-    public Neighbours(Optional<StorageNode> storage, List<HandoffConfig> endpoints, List<String> outputs) {
-        this(storage, endpoints, outputs, List.of());
-    }
-
     /// The nodes that have ever sent rows to the storage of this process.
     Set<NodeId> senders() throws IOException {
         return storage.isPresent() ? storage.get().senders() : Set.of();

@@ -238,7 +238,8 @@ public final class CopyRecovery implements Stepper {
             CopyHead head = reader.head().get();
             long kept = node.keptOf(place);
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
-            Predicate<CopiedBatch> isLost = batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
+            Predicate<CopiedBatch> isLost =
+                    batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
             for (CopyDebt debt : CopyDebt.all(head)) {
                 try {
                     replay(reader, debt, first, isLost);

@@ -130,7 +130,7 @@ class AdminServerTest {
                 () -> schemas,
                 new PlayedCluster(drained),
                 new ErasurePages(
-                        new NodeId("n1"), erasures, new Neighbours(Optional.empty(), List.of(), List.of())),
+                        new NodeId("n1"), erasures, new Neighbours(Optional.empty(), List.of(), List.of(), List.of())),
                 _ -> Optional.empty());
     }
 

@@ -117,7 +117,7 @@ class ErasureCrashTest {
             }
         });
 
-        node.erasures.order(new Erasures.Order(ACME, "", "test", List.of(CUT), Set.of(), false));
+        node.erasures.order(new Erasures.Order(ACME, "", "test", List.of(CUT), Set.of(), false, Set.of()));
         isOrdered = true;
         assertThat(node.send(ACME, "too early")).isInstanceOf(Outcome.Throttled.class);
         assertThat(node.land(new Rows(101, "acme", 1, 1))).isNotInstanceOf(Lander.Stored.class);

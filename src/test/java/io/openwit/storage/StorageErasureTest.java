@@ -129,7 +129,8 @@ class StorageErasureTest {
         process.lander.obey(erasures);
         store(ACME);
         BatchId cut = BatchId.parse("n1-0000000a-7-1");
-        erasures.order(new Erasures.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false));
+        erasures.order(new Erasures.Order(
+                new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of()));
         assertThat(erase()).isEmpty();
         Lander.Verdict dropped = new Lander.Stored(KnownBatches.Copy.ERASED);
 
@@ -162,7 +163,7 @@ class StorageErasureTest {
 
     private static Erasures.Order orderAt(int sequence) {
         BatchId cut = BatchId.parse("n1-5e0f93aa-3-" + sequence);
-        return new Erasures.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false);
+        return new Erasures.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of());
     }
 
     private void store(Rows... batches) {

@@ -58,10 +58,6 @@ public final class BucketErasure {
     /// @param takingPart the ingest nodes that erase their own objects; the first of them also takes the absent nodes
     /// @param cuts the bucket has batches behind them if it was turned off, or if the node was restored
     public record Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart, Map<NodeId, BatchId> cuts) {
-        public Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart) {
-            this(tenant, ordered, takingPart, Map.of());
-        }
-
         private boolean isLater(Entry entry, boolean isOwn) {
             BatchId id = entry.batch().id();
             boolean hasArrivedLater = Instant.ofEpochSecond(0, entry.batch().arrivalNanos()).isAfter(ordered);

@@ -370,7 +370,7 @@ class ShipperTest {
         archive.erase(new ArchivedTenant(disk, data.resolve("archive"), ACME), "day=2020-11-24");
 
         BucketErasure erasure = shipper.erase(new BucketErasure.Order(
-                ACME, Instant.ofEpochSecond(0, clocks.wallNanos()), Set.of(node, new NodeId("n2"))));
+                ACME, Instant.ofEpochSecond(0, clocks.wallNanos()), Set.of(node, new NodeId("n2")), Map.of()));
         round();
         assertThat(erasure.waitsFor()).contains("the bucket is away");
         store.isAway = false;
@@ -391,7 +391,7 @@ class ShipperTest {
         round();
         Path pack = Files.writeString(packs().getFirst(), "neither an index nor empty");
 
-        BucketErasure erasure = shipper.erase(new BucketErasure.Order(ACME, Instant.EPOCH, Set.of(node)));
+        BucketErasure erasure = shipper.erase(new BucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
         round();
         assertThat(erasure.waitsFor().orElseThrow()).contains(pack.toString(), "delete this object");
         Files.delete(pack);

@@ -163,7 +163,7 @@ final class ErasingStorage implements AutoCloseable {
     Eraser.Work order(int cut) throws IOException {
         erasures.add(eraser);
         BatchId id = BatchId.parse("n1-5e0f93aa-3-" + cut);
-        erasures.order(new Erasures.Order(ERASED, "", "test", List.of(id), Set.of(id.node()), false));
+        erasures.order(new Erasures.Order(ERASED, "", "test", List.of(id), Set.of(id.node()), false, Set.of()));
         return resume();
     }
 

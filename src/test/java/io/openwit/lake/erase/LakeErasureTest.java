@@ -263,7 +263,8 @@ class LakeErasureTest {
     void standaloneNodeErasesWhatItsLostDiskHasPublishedInHigherEpochs() throws Exception {
         try (ErasingStorage own = new ErasingStorage(lake, "n1", dir)) {
             BatchId cut = BatchId.parse("n1-0000000a-1-1");
-            own.erasures.order(new Erasures.Order(ERASED, "", "test", List.of(cut), Set.of(cut.node()), false));
+            own.erasures.order(new Erasures.Order(
+                    ERASED, "", "test", List.of(cut), Set.of(cut.node()), false, Set.of()));
 
             own.finish(own.resume());
 
