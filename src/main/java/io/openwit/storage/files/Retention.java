@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -40,6 +41,7 @@ public final class Retention {
     private final RetentionDays days;
     private final boolean isLimited;
     private final Clocks clocks;
+    private final long behindAtStartNanos;
     private long wallNanos;
     private long monotonicNanos;
     private long steadySinceNanos;
@@ -54,6 +56,7 @@ public final class Retention {
         this.isLimited = !days.isUnlimited() || config.limitsSize();
         this.clocks = clocks;
         this.wallNanos = clocks.wallNanos();
+        this.behindAtStartNanos = Math.max(0, TimeUnit.DAYS.toNanos(dropped.today().toEpochDay()) - wallNanos);
         this.dropped = untrusted(dropped, LandedBatch.dayOf(wallNanos));
         this.monotonicNanos = clocks.monotonicNanos();
         this.steadySinceNanos = monotonicNanos;
@@ -134,8 +137,8 @@ public final class Retention {
         }
         wallNanos = wall;
         monotonicNanos = monotonic;
-        // A jump ahead is not followed before the next start, however long it lasts.
-        LocalDate today = LandedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos()));
+        // A jump ahead is followed only as far as it makes up for a clock that was behind the saved day at the start.
+        LocalDate today = LandedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos() - behindAtStartNanos));
         boolean hasLeapt = today.isAfter(dropped.today().plusDays(1));
         boolean isTrusted = monotonic - steadySinceNanos >= (hasLeapt ? TRUST_AFTER_LEAP_NANOS : TRUST_NANOS);
         change(isTrusted ? dropped.asOf(today, days) : untrusted(dropped, today));

@@ -2,6 +2,7 @@ package io.openwit.storage.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.gateway.FakeClocks;
 import io.openwit.handoff.TestClocks;
 import io.openwit.model.BatchId;
 import io.openwit.model.RetentionDays;
@@ -306,6 +307,25 @@ class TenantRetentionTest {
         clocks = new TestClocks(first + DAY);
         restart(days(7, Map.of()));
         store(ACME, 0);
+    }
+
+    @Test
+    void aJumpAheadIsFollowedOnlyAsFarAsItCorrectsAClockThatWasBehindAtTheStart() throws Exception {
+        LocalDate right = LandedBatch.dayOf(FakeClocks.START_NANOS + 40 * DAY);
+        clocks = new TestClocks(FakeClocks.START_NANOS + 40 * DAY);
+        restart(days(7, Map.of()));
+        FakeClocks behind = new FakeClocks();
+        process = new SteppedStore(
+                disk.afterKill(), RunningStorage.eager(SteppedStore.ROOT).withRetention(days(7, Map.of())), behind, 1);
+
+        for (int jumpDays : List.of(40, 80)) {
+            behind.setWrongBy(Duration.ofDays(jumpDays));
+            for (int hour = 0; hour < 8; hour++) {
+                behind.advance(Duration.ofHours(1));
+                SteppedStore.drain(process.keeper);
+            }
+            assertThat(process.store.retention.dropped().firstKeptOfAny()).isEqualTo(right.minusDays(6));
+        }
     }
 
     @Test
