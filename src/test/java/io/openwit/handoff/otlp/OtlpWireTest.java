@@ -242,6 +242,20 @@ class OtlpWireTest {
         assertThat(output.alarms()).isEmpty();
     }
 
+    @Test
+    void refusalOfTheSetUpMayHaveOtherWordsForAnEmptyRequest() throws Exception {
+        output.toEmptyRequest = () -> new Reply.Invalid("HTTP 400: invalid endpoint");
+        output.start().append(rows("r", 5));
+        for (int i = 0; i < 10; i++) {
+            output.answerAll(_ -> new Reply.Invalid("HTTP 400: cannot route these logs"));
+            output.pass(5_000);
+        }
+
+        output.drain(_ -> TAKEN);
+
+        assertThat(output.taken).containsExactly(rows("r", 5));
+    }
+
     static Stream<Reply> repliesOfHealthyBackendsToAnEmptyRequest() {
         return Stream.of(
                 TAKEN,
