@@ -99,6 +99,8 @@ public final class BinaryData {
                 int width = Utf8.width(body, i, end);
                 invalid += width == 0 ? 1 : 0;
                 i += Math.max(width - 1, 0);
+            } else if (b == 0x1F && end - i > 2 && body[i + 1] == (byte) 0x8B && body[i + 2] == 8) {
+                return true; // a file in gzip follows the text
             } else if (b == 0 && i > from && body[i - 1] == 0) {
                 bytes--;
             } else if ((USUAL_CONTROLS & 1 << b) == 0) {

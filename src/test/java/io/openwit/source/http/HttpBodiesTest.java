@@ -189,6 +189,8 @@ class HttpBodiesTest {
         byte[] joined = new byte[3_000];
         random.nextBytes(joined);
         post(TEXT, Bytes.concat(utf8("a line\n".repeat(9_999)), joined)).is(400, "binary data");
+        byte[] smallGzip = {0x1F, (byte) 0x8B, 8, 0, 0, 0, 0, 0, 0, 3, 'K', 'L', 'J', 6, 0};
+        post(TEXT, Bytes.concat(utf8("a line\n".repeat(99)), smallGzip)).is(400, "binary data");
         post(TEXT, DoorFixture.request(Signal.LOGS, 1)).is(400, PROTOBUF);
         post(TEXT + "; charset=ISO-8859-1", DoorFixture.request(Signal.LOGS, 9)).is(400, PROTOBUF);
     }
