@@ -96,7 +96,8 @@ public enum Alarm {
                     + " and a row's time is accepted if it fits either clock.",
             "Correct the clock. If it was wrong earlier and is right at present, run `touch"
                     + " DATA_DIR/wal/clock-is-right`. Then move directories of future days out of `DATA_DIR/archive`,"
-                    + " because programs take the last day for the current one. Restart a node that has no WAL."),
+                    + " because programs take the last day for the current one. Restart a node that has storage or no"
+                    + " WAL."),
     CLOCK_SUSPECT(
             "clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
