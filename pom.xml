@@ -36,6 +36,14 @@
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
     <soak.seconds>8</soak.seconds>
+    <!-- The tags that `mvn test` leaves to the later stages, and which of these stages are left out. -->
+    <tests.later>slow | wide</tests.later>
+    <tests.skip.slow>false</tests.skip.slow>
+    <tests.skip.wide>true</tests.skip.wide>
+    <!-- `narrow` fails a test that needs more than the README names. -->
+    <tests.stage>narrow</tests.stage>
+    <!-- The build fails if the tests of the stage `narrow` take more minutes of CPU time. -->
+    <tests.cpu.minutes>14</tests.cpu.minutes>
     <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
     <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
     <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
@@ -281,6 +289,7 @@
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
             <openwit.nightly>${openwit.nightly}</openwit.nightly>
+            <openwit.stage>${tests.stage}</openwit.stage>
             <openwit.fuzz.runs>${fuzz.runs}</openwit.fuzz.runs>
             <jqwik.tries.default>${property.tries}</jqwik.tries.default>
             <simulation.seeds>${simulation.seeds}</simulation.seeds>
@@ -295,21 +304,32 @@
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
+          <!-- The three stages of the tests, by the tags of io.openwit.guards.Effort. -->
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludesFile>${project.basedir}/src/test/slow-tests.txt</excludesFile>
+              <excludedGroups>${tests.later} | (${tests.excluded})</excludedGroups>
             </configuration>
           </execution>
-          <!-- What `mvn test` leaves out. -->
           <execution>
             <id>slow</id>
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <includesFile>${project.basedir}/src/test/slow-tests.txt</includesFile>
-              <!-- Besides, Surefire skips an execution whose configuration is that of an earlier one, and it does not look at the file. -->
+              <skip>${tests.skip.slow}</skip>
+              <groups>slow</groups>
               <failIfNoTests>true</failIfNoTests>
+            </configuration>
+          </execution>
+          <execution>
+            <id>wide</id>
+            <phase>integration-test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <skip>${tests.skip.wide}</skip>
+              <groups>wide</groups>
+              <failIfNoTests>true</failIfNoTests>
+              <systemPropertyVariables><openwit.stage>wide</openwit.stage></systemPropertyVariables>
             </configuration>
           </execution>
         </executions>
@@ -325,7 +345,7 @@
               <skip>${skipTests}</skip>
               <executable>java</executable>
               <classpathScope>test</classpathScope>
-              <commandlineArgs>-classpath ${project.build.testOutputDirectory} io.openwit.guards.SlowestTests ${project.build.directory}/surefire-reports ${maven.build.timestamp}</commandlineArgs>
+              <commandlineArgs>-classpath ${project.build.testOutputDirectory} io.openwit.guards.SlowestTests ${project.build.directory}/surefire-reports ${maven.build.timestamp} ${tests.cpu.minutes}</commandlineArgs>
             </configuration>
           </execution>
         </executions>
@@ -603,11 +623,30 @@
         </plugins>
       </build>
     </profile>
+    <!-- `-Dtest=NAME` runs that test in the first stage, whatever its tags are. -->
+    <profile>
+      <id>chosen</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <tests.later>none</tests.later>
+        <tests.skip.slow>true</tests.skip.slow>
+        <tests.stage>chosen</tests.stage>
+      </properties>
+    </profile>
+    <!-- Adds the tests with other people's programs, with faults of a real disk, and the most expensive ones. -->
+    <profile>
+      <id>wide</id>
+      <properties>
+        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+      </properties>
+    </profile>
     <!-- Every test with all its repetitions. -->
     <profile>
       <id>nightly</id>
       <properties>
         <openwit.nightly>true</openwit.nightly>
+        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+        <tests.stage>nightly</tests.stage>
         <property.tries>3400</property.tries>
         <simulation.seeds>400</simulation.seeds>
         <simulation.samples>250</simulation.samples>
@@ -619,6 +658,8 @@
       <id>deep</id>
       <properties>
         <openwit.nightly>true</openwit.nightly>
+        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+        <tests.stage>nightly</tests.stage>
         <tests.jit>-XX:+TieredCompilation</tests.jit>
         <fuzz.runs>500000</fuzz.runs>
         <property.tries>20000</property.tries>

@@ -6,6 +6,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.archive.CatalogueEntry.Archived;
 import io.openwit.columnar.Schemas;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
@@ -34,10 +35,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The index in Postgres matches the archive's catalogues, whatever happens to either of them.
+@Tag(Effort.SLOW)
 class ArchiveIndexTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final TenantId ACME = new TenantId("acme");

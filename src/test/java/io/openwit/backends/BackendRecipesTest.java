@@ -2,18 +2,21 @@ package io.openwit.backends;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import io.openwit.recipes.Block;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Checks what needs no backend in `docs/backends.md`.
+@Tag(Effort.WIDE)
 class BackendRecipesTest {
     @ParameterizedTest
     @MethodSource("recipes")

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A node in front of a real OpenTelemetry Collector. In the recipe the Collector's queue is off, so its answer means
 /// that the sink behind it has the rows.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.WIDE)
 class CollectorTest {
     private static final int KILLS = Effort.faults(2, 6);
     private static final int ROWS_BETWEEN_FAULTS = 1_500;

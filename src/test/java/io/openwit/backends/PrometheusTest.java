@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A node in front of the OTLP receiver of a real Prometheus. The point of second N has the value N.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.WIDE)
 class PrometheusTest {
     private static final String RECIPE = "Prometheus";
     private static final List<String> SERIES =

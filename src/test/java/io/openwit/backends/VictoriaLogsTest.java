@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A node in front of a real VictoriaLogs. No test kills VictoriaLogs, because it answers before rows are on its disk.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.WIDE)
 class VictoriaLogsTest {
     private static final String TENANT_HEADER = "X-OpenWit-Tenant";
     private static final int ROWS = 1_000;

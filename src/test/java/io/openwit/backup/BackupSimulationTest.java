@@ -9,11 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// The node works between the reads of a backup, often in bursts that overtake the backup.
+@Tag(Effort.WIDE)
 class BackupSimulationTest {
     /// Limits the steps of the node during one backup, and so the time of the test.
     private static final int MAX_STEPS = 1_000;

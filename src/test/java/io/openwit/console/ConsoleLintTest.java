@@ -3,9 +3,12 @@ package io.openwit.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Effort.WIDE)
 class ConsoleLintTest {
     @Test
     void scriptsOfTheConsolePassEslint() throws Exception {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.gateway.access.Token;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.Shape;
@@ -23,10 +24,12 @@ import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The views of the console in Chromium, against real nodes. A tenant's token is its name.
+@Tag(Effort.WIDE)
 class ConsoleTest {
     private static final String OPERATOR = "operator";
     private static final String MARKUP = "<img src=x onerror=alert(1)>";

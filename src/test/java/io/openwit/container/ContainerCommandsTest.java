@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Commands that end by themselves, in containers.
+@Tag(Effort.WIDE)
 class ContainerCommandsTest {
     @TempDir
     Path directory;

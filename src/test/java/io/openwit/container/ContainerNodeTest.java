@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.xerial.snappy.Snappy;
 
 /// A standalone node with its embedded Postgres and without `node.id`, under the users and mounts of containers.
+@Tag(Effort.WIDE)
 class ContainerNodeTest {
     private static final int FS_GROUP = 2000;
     private static final int ROWS = 10;

@@ -3,13 +3,16 @@ package io.openwit.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The script as PID 1. A shell script stands in for the JVM.
+@Tag(Effort.WIDE)
 class FirstProcessTest {
     private static final String WAIT = "echo started >&2; while :; do sleep 0.1; done";
 

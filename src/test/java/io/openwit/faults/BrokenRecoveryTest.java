@@ -16,11 +16,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Kills a node, and then kills it three more times during its recovery. The WAL still has the same content, and
 /// storage receives it once.
+@Tag(Effort.WIDE)
 class BrokenRecoveryTest {
     private static final int KILLED = 128 + 9;
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// One force of the WAL fails with EIO, and the next one would succeed. On Linux that success means nothing, because
 /// the failed pages are already clean in the cache. So the test cuts the power directly afterwards. The unforced group
 /// is then lost, and if it was acknowledged, the test fails.
+@Tag(Effort.WIDE)
 class FailedForceTest {
     /// Numbers of the forces that fail, counted per thread: the first one of the WAL's writer, and others before the
     /// end of a segment.

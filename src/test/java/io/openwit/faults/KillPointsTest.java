@@ -16,12 +16,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The node dies just before its Nth system call that changes the disk: during a start, under load, or while segments
 /// are prepared and recycled. Each start repairs the state left by the previous one, and can die too.
+@Tag(Effort.WIDE)
 class KillPointsTest {
     private static final Logger LOG = Logger.getLogger(KillPointsTest.class.getName());
 

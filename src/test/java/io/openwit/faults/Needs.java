@@ -2,6 +2,7 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ public final class Needs {
 
     /// @param otherwise what is missing, and what to install
     public static void need(boolean there, String otherwise) {
+        assertThat(Effort.isNarrow()).as("a class that needs more than the README names has the tag WIDE").isFalse();
         if (REQUIRED) {
             assertThat(there).as(otherwise).isTrue();
         }

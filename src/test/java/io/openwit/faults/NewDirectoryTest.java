@@ -2,16 +2,19 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.NodeProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A file is only durable if all directory entries on its path are durable.
+@Tag(Effort.WIDE)
 class NewDirectoryTest {
     @Test
     void theParentOfEachDirectoryThatANodeMakesIsForced(@TempDir Path directory) throws Exception {

@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The node's data directory is on its own ext4 file system, and the power is cut while the node writes. Unforced data
 /// is lost, unlike after a `kill -9`. Storage is down until the end, so only the WAL has the acknowledged rows.
+@Tag(Effort.WIDE)
 class PowerCutTest {
     private static final int CUTS = Effort.faults(2, 4);
     private static final long DISK_BYTES = (long) Effort.faults(1, 1) << 30;

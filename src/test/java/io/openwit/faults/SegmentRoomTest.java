@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests segments that are preallocated but not pre-written, as while storage is down.
+@Tag(Effort.WIDE)
 class SegmentRoomTest {
     private static final long DISK_BYTES = 128L << 20;
     private static final int FILE_BYTES = 16 << 20;

@@ -14,11 +14,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Every force takes two seconds, while clients send more than a node can buffer.
+@Tag(Effort.WIDE)
 class SlowDiskTest {
     private static final String SLOW = "fdatasync:delay_enter=2000000";
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Account;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
@@ -12,11 +13,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The volume of storage is filled to its last block while rows wait for Parquet, and is freed later.
+@Tag(Effort.WIDE)
 class StorageFullDiskTest {
     private static final int ROWS = StoredBatches.ROWS;
     private static final int BATCHES = 5;

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Storage has its own disk, and the power is cut directly after an answer. Unforced data is lost, unlike after a `kill
 /// -9`.
+@Tag(Effort.WIDE)
 class StoragePowerCutTest {
     private static final int CUTS = Effort.faults(1, 2);
     private static final int BATCHES = 12;

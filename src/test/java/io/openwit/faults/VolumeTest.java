@@ -14,6 +14,7 @@ import io.openwit.archive.ArchivedFile;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
 import io.openwit.disk.Volume;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
@@ -26,12 +27,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests forcing a whole file system, as the archive does when many tenants send data.
+@Tag(Effort.WIDE)
 class VolumeTest {
     private static final long DISK_BYTES = 512L << 20;
     private static final long REAL_BYTES = 64L << 20;

@@ -10,11 +10,13 @@ import io.openwit.pipeline.NodeProcess;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The disk accepts less data than it promised: it is an ext4 file system whose image is on a tmpfs that is too small.
 /// Writes succeed, but fail when the kernel writes them back. No fault is injected.
+@Tag(Effort.WIDE)
 class WriteBackFailureTest {
     private static final long PROMISED_BYTES = 512L << 20;
     private static final long REAL_BYTES = (long) Effort.of(24, 64) << 20;

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A coverage-guided fuzzer searches for harmful input. A build replays the kept inputs, and `-Pnightly` searches.
 ///
 /// Findings are in `target/fuzz`. Add each harmful input to those in `src/test/resources/fuzz`.
+@Tag(Effort.SLOW)
 class FuzzTest {
     private static final int RUNS = Integer.getInteger("openwit.fuzz.runs", 5000);
     private static final Path SEEDS = Path.of("src/test/resources/fuzz").toAbsolutePath();

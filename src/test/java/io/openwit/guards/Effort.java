@@ -6,12 +6,19 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/// How much a test repeats itself. `mvn verify` runs a sample, and the profiles `nightly` and `deep` run everything.
+/// Which build runs a test, and how much the test repeats itself. `mvn verify` runs a sample, and the profiles
+/// `nightly` and `deep` run everything.
 public final class Effort {
+    /// The JUnit tag of classes that start nodes or Postgres, or take long. `mvn test` leaves them to `mvn verify`.
+    public static final String SLOW = "slow";
+
+    /// The JUnit tag of classes that need more than the README names, or take very long. `-Pwide` adds them.
+    public static final String WIDE = "wide";
+
     /// The JUnit tag of tests that only those profiles run.
     public static final String NIGHTLY = "nightly";
 
-    /// Selects the samples of a build. `-Dopenwit.seed=N` selects others.
+    /// The seed of samples and of random tests. `-Dopenwit.seed=N` selects others.
     public static final long SEED = Long.getLong("openwit.seed", 1);
 
     private static final boolean IS_FULL = Boolean.getBoolean("openwit.nightly");
@@ -23,6 +30,11 @@ public final class Effort {
 
     public static boolean isNightly() {
         return IS_FULL;
+    }
+
+    /// Whether this JVM runs the tests of a plain `mvn verify`, which have a budget and need nothing from the machine.
+    public static boolean isNarrow() {
+        return "narrow".equals(System.getProperty("openwit.stage"));
     }
 
     /// Chooses a number of repetitions, or a size.

@@ -11,6 +11,7 @@ import io.openwit.columnar.Schemas;
 import io.openwit.deadletter.BatchLetter;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
@@ -28,10 +29,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The archive, the commands and the redrive never expand a whole batch. Each batch here has 5 GB when it is expanded.
+@Tag(Effort.WIDE)
 class RepeatedResourceTest {
     private static final int ROWS = 10_000;
     private static final int RESOURCE_BYTES = 500_000;

@@ -1,5 +1,6 @@
 package io.openwit.lake;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.model.NodeId;
@@ -21,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,6 +31,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 /// Postgres has committed a transaction, and the node does not learn of it.
+@Tag(Effort.SLOW)
 class LostAnswerTest {
     private static final int ROWS = 10;
 

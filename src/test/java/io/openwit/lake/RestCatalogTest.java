@@ -1,6 +1,7 @@
 package io.openwit.lake;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
@@ -31,6 +32,7 @@ import org.apache.iceberg.expressions.Expressions;
 import org.apache.parquet.format.SchemaElement;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +45,7 @@ import static org.assertj.core.api.Assertions.catchIOException;
 import static org.awaitility.Awaitility.await;
 
 /// The tables behind `lake.catalog.uri`.
+@Tag(Effort.SLOW)
 class RestCatalogTest {
     private static final int ROWS = 10;
     private static final Duration LIMIT = Duration.ofMinutes(2);

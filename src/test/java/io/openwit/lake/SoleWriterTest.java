@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.lake.ledger.PostgresLedger;
 import io.openwit.lake.repair.LakeRepair;
@@ -22,10 +23,12 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A second installation, with its own Postgres, starts on the warehouse of a running one.
+@Tag(Effort.SLOW)
 class SoleWriterTest {
     private static final String FINDING = "another installation, with another Postgres, writes to ";
 

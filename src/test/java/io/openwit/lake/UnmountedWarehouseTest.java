@@ -2,16 +2,19 @@ package io.openwit.lake;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The directory of the warehouse is empty for a while, as a mount point is without its file system.
+@Tag(Effort.SLOW)
 class UnmountedWarehouseTest {
     @TempDir
     Path dir;

@@ -3,6 +3,7 @@ package io.openwit.lake;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.ledger.LakeSetBackException;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
@@ -12,11 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.iceberg.HasTableOperations;
 import org.apache.iceberg.Table;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The content of the metadata tells whether a catalog was set back, whatever it calls the files.
+@Tag(Effort.SLOW)
 class VersionHintTest {
     private static final String UUID_END = "-0000-4000-8000-000000000000";
 

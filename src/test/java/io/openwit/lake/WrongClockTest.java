@@ -2,6 +2,7 @@ package io.openwit.lake;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.ledger.NodeTable;
 import io.openwit.lake.ledger.PeerTable;
 import io.openwit.lake.ledger.PostgresLedger;
@@ -19,12 +20,14 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The clock of the node and of its Postgres was ahead, and is right again.
+@Tag(Effort.SLOW)
 class WrongClockTest {
     @TempDir
     Path dir;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The library is committed as a binary. The compiler that made it gives the same bytes again; another one does not.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.SLOW)
 class AnyUserLibraryTest {
     private static final Path SOURCE = Path.of("src/main/c/any-user.c");
     private static final Path LIBRARY = Path.of("src/main/resources/postgres/any-user-x86_64.so");

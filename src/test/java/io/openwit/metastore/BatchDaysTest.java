@@ -2,6 +2,7 @@ package io.openwit.metastore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.BatchId;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
@@ -13,8 +14,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Effort.SLOW)
 class BatchDaysTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final long DAY = Duration.ofDays(1).toNanos();

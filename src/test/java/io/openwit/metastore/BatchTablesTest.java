@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.BatchInfo.State;
 import io.openwit.metastore.MetadataTables.Known;
 import io.openwit.metastore.NodeBacklogs.FollowerLag;
@@ -29,9 +30,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class BatchTablesTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final Instant ARRIVAL = Instant.parse("2026-11-24T10:00:00.123456Z");

@@ -7,6 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.control.ControlPlane;
 import io.openwit.control.ControlStore.Lease;
 import io.openwit.control.Thresholds;
+import io.openwit.guards.Effort;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
 import io.openwit.model.DrainOrder;
@@ -29,9 +30,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class ControlTablesTest {
     private static final Clocks CLOCKS = new Clocks() {
         @Override

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 public class EmbeddedPostgresServerTest {
     private static final NodeId NODE = new NodeId("n1");
 

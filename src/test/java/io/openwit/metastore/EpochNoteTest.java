@@ -3,13 +3,16 @@ package io.openwit.metastore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class EpochNoteTest {
     @TempDir
     Path directory;

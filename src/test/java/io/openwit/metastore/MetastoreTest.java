@@ -3,6 +3,7 @@ package io.openwit.metastore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FollowedWal;
 import io.openwit.handoff.TestBatches;
 import io.openwit.handoff.TestClocks;
@@ -31,9 +32,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class MetastoreTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final Instant NOON = Instant.parse("2026-11-24T12:00:00Z");

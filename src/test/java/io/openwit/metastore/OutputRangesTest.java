@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.loss.OutputLossWatch;
 import io.openwit.metastore.MetadataTables.Known;
 import io.openwit.model.BatchId;
@@ -27,10 +28,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What Postgres says about the outputs of a batch. Batch `n` lies at the positions `10 n` to `10 n + 10` of its WAL.
+@Tag(Effort.SLOW)
 class OutputRangesTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final TenantId ACME = new TenantId("acme");

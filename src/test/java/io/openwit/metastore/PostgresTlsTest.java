@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.X509Bundle;
+import io.openwit.guards.Effort;
 import io.openwit.metastore.address.PostgresAddress;
 import io.openwit.tls.Authority;
 import java.nio.file.Files;
@@ -15,12 +16,14 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The options for security against a real Postgres. In the options, `DIR` stands for the directory of the files.
+@Tag(Effort.SLOW)
 class PostgresTlsTest {
     @TempDir
     static Path directory;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.metastore.address.PostgresAddress;
 import io.openwit.model.NodeId;
@@ -16,12 +17,14 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Each test runs the statements that the message names, and then starts the node.
 @Timeout(120)
+@Tag(Effort.SLOW)
 class RightsTest {
     private static final NodeId NODE = new NodeId("n1");
 

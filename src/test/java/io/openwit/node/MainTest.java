@@ -8,6 +8,7 @@ import io.openwit.cli.Main;
 import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenSet;
+import io.openwit.guards.Effort;
 import io.openwit.process.ExitCode;
 import io.openwit.process.JvmFlags;
 import java.io.IOException;
@@ -20,12 +21,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
+@Tag(Effort.SLOW)
 class MainTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A start reads the heads files and the last segments of the WAL, but not the backlog.
+@Tag(Effort.SLOW)
 class StartWithBacklogTest {
     private static final long SMALL_SEGMENT_BYTES = 4L << 20;
     private static final long SMALL_BACKLOG_BYTES = 10 * SMALL_SEGMENT_BYTES;

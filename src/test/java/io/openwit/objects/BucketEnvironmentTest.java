@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import io.openwit.guards.Effort;
 import io.openwit.network.MockProxy;
 import io.openwit.telemetry.Metrics;
 import java.io.BufferedReader;
@@ -30,11 +31,13 @@ import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What buckets take from the environment: proxies, and services for keys. The client has a JVM of its own, which
 /// resolves only the names of its hosts file, and asks no machine for its role.
+@Tag(Effort.WIDE)
 class BucketEnvironmentTest {
     private static final InetSocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final String KEYS_OF_STS = """

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.storage.RunningStorage;
 import io.openwit.telemetry.Telemetry;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A bucket and a directory keep the same contract, and a failure is one line that tells a mistake from an outage.
+@Tag(Effort.WIDE)
 class ObjectStoresTest {
     private static final ObjectUrl OBJECT = ObjectUrl.parse("s3://telemetry/one");
 

@@ -17,12 +17,14 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Checks that decoding a row allocates nothing on the heap.
+@Tag(Effort.SLOW)
 class AllocationTest {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int REQUESTS = 8;

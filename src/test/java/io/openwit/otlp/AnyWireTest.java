@@ -3,14 +3,17 @@ package io.openwit.otlp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import java.util.SplittableRandom;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /// The encoding of a request changes neither its sealed rows, byte for byte, nor its fingerprints.
+@Tag(Effort.SLOW)
 class AnyWireTest {
     @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
     void logsAreReadFromAnyWire(@ForAll long seed) throws Exception {

@@ -9,6 +9,7 @@ import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.openwit.columnar.Columns;
 import io.openwit.columnar.read.SealedRows;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.wire.ByteSink;
@@ -25,12 +26,14 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /// Tests the round trip OTLP → columns → sealed → opened → OTLP with random values in every field of the protocol. The
 /// differences that [CanonicalOtlp] describes are allowed.
 ///
 /// Attributes beyond the limits of `ReaderLimits` and invalid UTF-8, which protobuf-java cannot represent, are not
 /// generated. Both have separate tests.
+@Tag(Effort.SLOW)
 class RoundTripTest {
     /// Reused from case to case, as in a gateway.
     private static final Map<Signal, Reading> READINGS = new EnumMap<>(Signal.class);

@@ -19,10 +19,12 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A request's rows are read in blocks that go on over resources, and each has to find its batch all the same.
+@Tag(Effort.SLOW)
 class RoutedRowsTest {
     private static final int ROUTES = 3;
     private static final int SEEDS = Effort.of(50, 500);

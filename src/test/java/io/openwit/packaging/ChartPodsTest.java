@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.container.ContainerProcess;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Ended;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,10 +15,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the pods of the Helm chart in namespaces, and does what `docs/kubernetes.md` tells an operator to do.
+@Tag(Effort.WIDE)
 class ChartPodsTest {
     private static final String CONFIG = "/etc/openwit/openwit.yaml";
     private static final String AS_OPERATOR = "-H 'Authorization: Bearer token-of-operators'";

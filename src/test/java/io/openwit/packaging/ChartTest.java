@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.openwit.faults.Command;
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the Helm chart renders. [ChartPodsTest] runs it.
+@Tag(Effort.WIDE)
 class ChartTest {
     private static final String OWN_SECRET =
             "image.repository=openwit,mode=cluster,secrets.existing=ours,tls.enabled=false";

@@ -6,7 +6,6 @@ import io.openwit.pipeline.Installation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 
 /// The programs that check `packaging/` and that Debian lacks. Each is one [Installation].
 final class Linters {
@@ -26,7 +25,7 @@ final class Linters {
 
     /// Skips the test without `micromamba`.
     static String dockerCompose() throws IOException, InterruptedException {
-        Assumptions.assumeTrue(Command.exists("micromamba"), "Docker Compose cannot be installed: install micromamba");
+        Needs.need(Command.exists("micromamba"), "Docker Compose cannot be installed: install micromamba");
         return Installation.ofCondaForge("docker-compose", "5.5.1").resolve("docker-compose").toString();
     }
 

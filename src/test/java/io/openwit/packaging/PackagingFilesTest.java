@@ -11,6 +11,7 @@ import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.module.Configuration;
@@ -22,10 +23,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the Dockerfile, the Compose file, the systemd unit and the scripts, without a container engine or systemd.
+@Tag(Effort.WIDE)
 class PackagingFilesTest {
     private static final Path DOCKERFILE = Path.of("packaging/docker/Dockerfile");
     private static final Path COMPOSE = Path.of("packaging/compose/compose.yaml");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.objects.ObjectContent;
 import io.openwit.objects.ObjectStore;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A real node ships its archive to a real S3 server, and the commands read it there.
+@Tag(Effort.WIDE)
 class ArchiveInBucketTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int ROWS = 20;

@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.openwit.guards.Effort;
 import io.openwit.source.PlainBytes;
 import java.io.IOException;
 import java.net.Socket;
@@ -26,10 +27,12 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends bad input to the gRPC and HTTP ports of a real node. After each case, the next good request succeeds.
+@Tag(Effort.SLOW)
 class BadInputTest {
     /// Tokens whose SHA-256 hashes are in the tokens file.
     private static final String ACME = "acme-token";

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.faults.Needs;
 import io.openwit.gateway.access.Token;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,10 +21,12 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A page in Chromium sends spans with the OpenTelemetry SDK for browsers, to a node of another origin.
+@Tag(Effort.WIDE)
 class BrowserTest {
     private static final String TOKEN = "shop-token";
     private static final Duration LIMIT = Duration.ofSeconds(60);

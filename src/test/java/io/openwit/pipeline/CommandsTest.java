@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,11 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Uses the commands as an operator does: creates tokens for clients and nodes, sends load, and runs each command that
 /// shows data.
+@Tag(Effort.SLOW)
 class CommandsTest {
     private static final String SHOP = "{\"key\":\"service.name\",\"value\":{\"stringValue\":\"shop\"}}";
 

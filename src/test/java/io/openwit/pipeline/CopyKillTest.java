@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process is killed under load with repeats and a backlog, and its directory is deleted. The bucket has its rows.
+@Tag(Effort.WIDE)
 class CopyKillTest {
     private static final int ROWS = Effort.of(600, 6_000);
 

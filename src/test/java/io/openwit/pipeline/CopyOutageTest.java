@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The bucket hangs, is away or is slow, and the node acknowledges nothing that has only one copy.
+@Tag(Effort.WIDE)
 class CopyOutageTest {
     private static final String WAITING = "openwit_wal_copy_waiting_batches";
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node starts on an empty disk, on an older copy of its disk, or on its own, and sends what only the bucket has.
+@Tag(Effort.WIDE)
 class CopyReplacementTest {
     private static final String REPLAYED = "openwit_wal_copy_replayed_rows_total";
 

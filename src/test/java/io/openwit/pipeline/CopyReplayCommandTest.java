@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `wal replay s3://…` beside a node that runs or returns, to an output, and from damaged or missing objects.
+@Tag(Effort.WIDE)
 class CopyReplayCommandTest {
     @TempDir
     Path directory;

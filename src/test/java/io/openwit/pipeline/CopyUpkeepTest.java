@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// When a running node deletes its objects, and what a change of its settings does.
+@Tag(Effort.WIDE)
 class CopyUpkeepTest {
     private static final String URL = "processing.wal.copy.url";
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.archive.ArchiveReader;
 import io.openwit.archive.ArchiveSelection;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -22,11 +23,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// While the node is down, its WAL, positions and key are damaged, and storage loses everything. The node starts every
 /// time, reports the damage, and delivers the rest of the WAL once.
+@Tag(Effort.WIDE)
 class DamagedNodeTest {
     private static final int REQUESTS = 10;
     private static final int ROWS = 10;

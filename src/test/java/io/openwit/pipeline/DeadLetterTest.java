@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,11 +11,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.flight.CallStatus;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An endpoint refuses a batch. The batch survives a crash, the operator sees the reason, repairs the endpoint, and
 /// sends the batch again.
+@Tag(Effort.WIDE)
 class DeadLetterTest {
     @TempDir
     Path directory;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag(Effort.WIDE)
 class DemoTest {
     /// Starts the demo with the class path of a user. The class path of the tests would contain a Kafka broker.
     private static Process launch(Path directory, String... arguments) throws Exception {

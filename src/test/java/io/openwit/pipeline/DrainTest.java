@@ -3,14 +3,17 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A control node and a node with all other roles share a Postgres. The node is emptied and taken back.
+@Tag(Effort.SLOW)
 class DrainTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -3,15 +3,18 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.openwit.guards.Effort;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node takes rows while its embedded Postgres starts.
+@Tag(Effort.SLOW)
 class EmbeddedStartTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

@@ -10,6 +10,7 @@ import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.openwit.admin.client.AdminClient;
 import io.openwit.demo.BrokerProcess;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.otlp.FakeBackend;
@@ -41,10 +42,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator erases a tenant on running nodes.
+@Tag(Effort.WIDE)
 class EraseTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String TENANT = "X-OpenWit-Tenant";

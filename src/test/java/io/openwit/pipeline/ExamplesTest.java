@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,10 +14,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Builds and runs the exporters in `examples` as their README says, while the ingest node is down at first.
+@Tag(Effort.WIDE)
 class ExamplesTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Path ROOT = Path.of("").toAbsolutePath();

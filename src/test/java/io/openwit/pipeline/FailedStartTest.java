@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.config.rules.ConfigRules;
+import io.openwit.guards.Effort;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,12 +20,14 @@ import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Members ignore a process as soon as they know a higher epoch of its node. So a start announces its epoch last.
+@Tag(Effort.SLOW)
 class FailedStartTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Pattern EPOCH = Pattern.compile("\"epoch\" : [1-9]");

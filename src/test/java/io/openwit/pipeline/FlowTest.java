@@ -4,16 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.demo.ShopTraffic;
+import io.openwit.guards.Effort;
 import io.openwit.process.SystemClocks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The figures of the console at real nodes of each role, with the traffic of `demo --serve`.
+@Tag(Effort.SLOW)
 class FlowTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

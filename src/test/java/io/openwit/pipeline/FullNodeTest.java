@@ -3,15 +3,18 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One ingest node of a cluster has no room on its disk.
+@Tag(Effort.SLOW)
 class FullNodeTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

@@ -3,15 +3,18 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Reads `/metrics` of a real node whose storage does not answer.
+@Tag(Effort.SLOW)
 class IncidentMetricsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String LAG_ROWS = "openwit_follower_lag_rows{follower=\"handoff\"}";

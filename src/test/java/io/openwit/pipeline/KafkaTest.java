@@ -26,11 +26,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Reads topics into SQL across `kill -9`, with both Kafka clients. A restarted node, or another member of the group,
 /// may use the other client.
+@Tag(Effort.WIDE)
 class KafkaTest {
     private static final List<String> CLIENTS = List.of("librdkafka", "java");
     private static final String TOPIC = "otlp_logs_acme";

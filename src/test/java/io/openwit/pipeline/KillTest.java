@@ -18,10 +18,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `kill -9` under load: every acknowledged row is in storage, exactly once.
+@Tag(Effort.SLOW)
 class KillTest {
     private static final int KILLS = Effort.of(1, 3);
     private static final Duration LIMIT = Duration.ofMinutes(2);

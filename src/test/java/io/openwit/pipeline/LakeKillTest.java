@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Three storage nodes write the same three tables in a bucket under load, while they are killed in turn.
 @Tag("nightly")
+@Tag(Effort.WIDE)
 class LakeKillTest {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     private static final int KILLS = Effort.faults(3, 6);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.objects.ObjectUrl;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Real nodes with a lake meet mistakes, outages, a lost storage node and a restored Postgres.
+@Tag(Effort.WIDE)
 class LakeRecoveryTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String SECRET = "not-the-secret";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A whole node maintains its tables in a bucket.
 @Tag("nightly")
+@Tag(Effort.WIDE)
 class LakeUpkeepTest {
     private static final Duration LIMIT = Duration.ofMinutes(4);
 

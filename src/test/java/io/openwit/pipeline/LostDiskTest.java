@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.storage.files.StorageCrashTest;
 import io.openwit.tls.Authority;
@@ -14,10 +15,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node or its storage starts with an empty disk. The alarm counts the rows, and its command brings them back.
+@Tag(Effort.SLOW)
 class LostDiskTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Pattern COMMAND = Pattern.compile("`openwit ((?:wal replay|archive restore) [^`]+)`");

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,10 +18,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The dashboard and the alert rules of `packaging/`, with the programs of Prometheus.
+@Tag(Effort.WIDE)
 class MonitoringTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final Path RULES = Path.of("packaging/prometheus/alerts.yaml");

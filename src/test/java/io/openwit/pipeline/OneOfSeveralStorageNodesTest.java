@@ -3,15 +3,18 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A storage node without gossip learns from its sender that it is one of several, and its answers say so.
+@Tag(Effort.SLOW)
 class OneOfSeveralStorageNodesTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

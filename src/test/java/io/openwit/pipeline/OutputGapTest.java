@@ -7,6 +7,7 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.otlp.FakeBackend;
 import io.openwit.handoff.otlp.OtlpEndpoint;
@@ -26,10 +27,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two outputs with `on_lag: gap` are dead while more rows arrive than the WAL holds. A restore fills their gaps.
+@Tag(Effort.SLOW)
 class OutputGapTest {
     private static final int MIB = 1 << 20;
     private static final int ROW_BYTES = 16 << 10;

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.otlp.FakeBackend;
 import io.openwit.handoff.otlp.FakeBackend.Answer;
@@ -19,10 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator uses `deadletter`, `batch` and `drain` on a node with storage and outputs.
+@Tag(Effort.SLOW)
 class OutputLettersTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What a node says about rows that an output or storage never gets.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.SLOW)
 class OutputLossesTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Pattern BATCH_ID = Pattern.compile("\"batch_id\" : \"([^\"]+)");

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends random requests with every field of the protocol through a node, to a backend of each protocol. The rows are
 /// in the form that the gateway accepts unchanged; `RoundTripTest` covers what it mends and rejects.
+@Tag(Effort.SLOW)
 class OutputRoundTripTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.otlp.FakeBackend;
 import io.openwit.handoff.otlp.FakeBackend.Answer;
@@ -11,10 +12,12 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node with several outputs of both kinds.
+@Tag(Effort.SLOW)
 class OutputsOfANodeTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String SECRET = "s3cr3t-of-the-vendor";

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the archive that `mvn package` has written, without the sources and without Maven.
+@Tag(Effort.WIDE)
 class PackageTest {
     @TempDir
     Path directory;

@@ -3,14 +3,17 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Postgres is not on the acknowledgement path. A node that has a WAL starts and runs without it, with an alarm.
+@Tag(Effort.SLOW)
 class PostgresAwayTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

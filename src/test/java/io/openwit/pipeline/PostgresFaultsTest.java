@@ -21,11 +21,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Faults of Postgres do not affect clients. One node goes through all faults under steady traffic. After each of them,
 /// Postgres has each batch of storage once, as stored.
+@Tag(Effort.WIDE)
 class PostgresFaultsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int MAX_BATCHES = 100_000;

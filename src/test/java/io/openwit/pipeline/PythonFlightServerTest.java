@@ -4,17 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A real pyarrow server is the storage. It raises a RuntimeError for one tenant, which clients see as INTERNAL or
 /// UNKNOWN.
+@Tag(Effort.WIDE)
 class PythonFlightServerTest {
     private static final Path SCRIPT = Path.of("src/test/clients/python/flight_server.py").toAbsolutePath();
     private static final int REQUESTS = 20;

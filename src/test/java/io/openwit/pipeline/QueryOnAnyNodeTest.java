@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.tls.Authority;
@@ -13,10 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Real nodes of one lake, whose Flight ports have TLS.
+@Tag(Effort.SLOW)
 class QueryOnAnyNodeTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String COUNT = "select count(*) from logs";

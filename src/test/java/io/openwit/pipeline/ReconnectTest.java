@@ -3,16 +3,19 @@ package io.openwit.pipeline;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// After an outage all clients reconnect at once, while the node is busy.
+@Tag(Effort.SLOW)
 class ReconnectTest {
     private static final int CLIENTS = 300;
     private static final int LIMIT_MILLIS = 20_000;

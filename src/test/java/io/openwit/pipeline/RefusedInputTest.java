@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.guards.Effort;
 import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,11 +16,13 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A Kafka record has the wrong format, and some rows in a record and in a request are too old. The operator sees them,
 /// corrects the configuration, and sends them again.
+@Tag(Effort.WIDE)
 class RefusedInputTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

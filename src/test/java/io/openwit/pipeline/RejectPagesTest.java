@@ -11,6 +11,7 @@ import io.openwit.deadletter.InputLetter;
 import io.openwit.deadletter.InputLetters;
 import io.openwit.disk.FileDisk;
 import io.openwit.gateway.access.Token;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.model.BatchHeader.SourceRange;
 import io.openwit.model.Signal;
@@ -31,11 +32,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The paths behind the console's view of rejects, on one node. Each test has a tenant of its own, whose name is its
 /// token too.
+@Tag(Effort.SLOW)
 class RejectPagesTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final String OPERATOR = "operator";

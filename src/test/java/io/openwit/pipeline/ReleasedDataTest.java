@@ -3,15 +3,18 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The data directory of a node of an earlier release, killed in the middle of its work. It has 400 rows of each signal
 /// with the attribute `seq` from 0 on: 200 in Parquet, 100 in landing files and 100 in the short-term WAL alone.
+@Tag(Effort.SLOW)
 class ReleasedDataTest {
     private static final int ROWS = 400;
 

@@ -3,16 +3,19 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator replaces the token with which the nodes reach one another, while all of them run.
+@Tag(Effort.SLOW)
 class RenewedTokensTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

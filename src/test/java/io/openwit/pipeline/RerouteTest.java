@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A gateway and three ingest nodes under load. One is killed, one hangs, and one stops in order. The clients notice
 /// nothing, and every row is stored once.
+@Tag(Effort.SLOW)
 class RerouteTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long ROWS = 500;

@@ -5,17 +5,20 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.Shape.Deployment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The same scenario has the same result in one process and in several.
+@Tag(Effort.SLOW)
 class RolesTest {
     @ParameterizedTest
     @EnumSource(Shape.class)

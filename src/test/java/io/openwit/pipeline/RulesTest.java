@@ -4,13 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An operator tries out rules for rows, changes them while the node runs, and finds the rows as the rules say.
+@Tag(Effort.SLOW)
 class RulesTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String LINE = "{\"message\":\"%s\",\"code\":\"200\",\"password\":\"secret\"}";

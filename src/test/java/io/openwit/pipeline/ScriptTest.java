@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,10 +11,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Which JVMs the script of a package starts, and with which AOT cache. Its `java` only notes its arguments.
+@Tag(Effort.SLOW)
 class ScriptTest {
     private static final String USES_CACHE = "-XX:AOTCache=";
     private static final String JAVA = """

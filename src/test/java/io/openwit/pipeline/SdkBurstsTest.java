@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,12 +16,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A program that logs the same line many times within a millisecond has logged it many times: each line is stored.
 ///
 /// The clocks of JavaScript and Java 8 give such lines equal times, so that their records are equal in every field.
+@Tag(Effort.WIDE)
 class SdkBurstsTest {
     /// The SDKs drop records while 2,048 wait.
     private static final int BURST = 2_000;

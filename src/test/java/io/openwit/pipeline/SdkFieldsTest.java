@@ -40,6 +40,7 @@ import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
@@ -50,12 +51,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The OpenTelemetry Java SDK sends data with its own exporters and through Kafka. SQL returns every field as it was
 /// sent.
+@Tag(Effort.WIDE)
 class SdkFieldsTest {
     private static final Instant EVENT = Instant.parse("2026-03-01T12:34:56.123456789Z");
 

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,11 +20,13 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Connections break while a node has a request and the client has no answer. The SDKs send such a request again by
 /// themselves, and each line is stored once.
+@Tag(Effort.WIDE)
 class SdkRetriesTest {
     /// Languages and protocols. The SDK for JavaScript sends nothing again over gRPC.
     private static final List<String> ALL =

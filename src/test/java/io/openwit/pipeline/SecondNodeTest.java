@@ -2,14 +2,17 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two processes have the same `node.id` and different data directories.
+@Tag(Effort.WIDE)
 class SecondNodeTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

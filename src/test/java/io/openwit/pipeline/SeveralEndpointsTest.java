@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.demo.BrokerProcess;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.FakeStorage.Received;
 import io.openwit.model.RoutingTable;
@@ -24,11 +25,13 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two endpoints share the tenants. One of them is down and delays only its own tenants. It receives their batches when
 /// it is back, even if the list of endpoints has changed in the meantime.
+@Tag(Effort.SLOW)
 class SeveralEndpointsTest {
     private static final int FIRST = 1;
     private static final int SECOND = 2;

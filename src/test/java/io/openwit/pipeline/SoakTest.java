@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Load arrives over gRPC and HTTP, a tenth of it twice. Each part is killed in turn, and the connection between ingest
 /// node and storage is cut while data or answers are on it. This takes half an hour with `-Pdeep`. A nightly run
 /// kills each part once, and a build kills the gateway, and then ingest node and storage together.
+@Tag(Effort.WIDE)
 class SoakTest {
     private static final Duration LENGTH = Duration.ofSeconds(Integer.getInteger("openwit.soak.seconds", 8));
     private static final Duration LONGEST_BETWEEN_KILLS = Duration.ofSeconds(20);

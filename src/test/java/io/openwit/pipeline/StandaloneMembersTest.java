@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,11 +12,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two standalone members of a cluster with one storage node, as behind a load balancer. Their ingest ports ask for a
 /// token.
+@Tag(Effort.SLOW)
 class StandaloneMembersTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int SERVICES = 30;

@@ -9,6 +9,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.demo.BrokerProcess;
+import io.openwit.guards.Effort;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,10 +27,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A failed start prints one clear line and has the documented exit code.
+@Tag(Effort.WIDE)
 class StartTest {
     private static final int BAD_USAGE = 2;
 

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.metastore.SharedPostgres;
 import java.nio.file.Path;
@@ -11,12 +12,14 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A stop does not wait for a peer that hangs. Its timeout is an hour here, so only giving up can end it.
 @Timeout(300)
+@Tag(Effort.SLOW)
 class StopWithoutPeersTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 

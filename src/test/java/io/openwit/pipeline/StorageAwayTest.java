@@ -14,12 +14,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Storage is killed under load and stays away. Rows are still acknowledged, the node's memory does not grow, and all
 /// rows arrive when storage is back.
+@Tag(Effort.WIDE)
 class StorageAwayTest {
     /// Rows after which the node's buffers have their full size. They are sent before the kill, and again after it.
     private static final int SETTLING_ROWS = Effort.of(25_000, 100_000);

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.handoff.FlightEndpoint;
@@ -21,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Only storage is killed, between its write and its answer.
+@Tag(Effort.SLOW)
 class StorageKilledTest {
     private static final int BATCHES = 20;
 

@@ -3,17 +3,20 @@ package io.openwit.pipeline;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `openwit tail` as a process beside a node, and what the commands print of a hostile row.
+@Tag(Effort.SLOW)
 class TailCommandTest {
     /// In JSON. The commands print the same escapes.
     private static final String HOSTILE = "=1+1 \\u001b[2J \\u009b \\u202e";

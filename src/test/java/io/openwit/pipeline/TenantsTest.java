@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One tenant sends more than a whole node can take, and another one sends at a steady rate. No quota is set.
+@Tag(Effort.SLOW)
 class TenantsTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int ROWS_PER_SECOND = 1_000;

@@ -4,16 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.openwit.guards.Effort;
 import io.openwit.tls.Authority;
 import io.openwit.tls.Authority.Signed;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node with its storage inside and nothing but the section `tls`, and a command that reads its configuration.
+@Tag(Effort.SLOW)
 class TlsSectionTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

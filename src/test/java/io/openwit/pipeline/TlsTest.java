@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.faults.Needs;
 import io.openwit.gateway.access.Token;
+import io.openwit.guards.Effort;
 import io.openwit.pipeline.SdkClient.Access;
 import io.openwit.tls.Authority;
 import io.openwit.tls.Authority.Signed;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A node with TLS at every door, in one process with its storage, and clients with the certificates of two tenants.
+@Tag(Effort.WIDE)
 class TlsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int LINES = 5;

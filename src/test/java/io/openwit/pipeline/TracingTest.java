@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,10 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Nodes send the spans of requests and batches over OTLP.
+@Tag(Effort.SLOW)
 class TracingTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final String CLIENT_TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";

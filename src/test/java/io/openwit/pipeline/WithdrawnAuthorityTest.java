@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.tls.Authority;
 import io.openwit.tls.Authority.Signed;
 import io.openwit.tls.ClientTls;
@@ -12,10 +13,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The operator removes a CA from the file of a running node.
+@Tag(Effort.SLOW)
 class WithdrawnAuthorityTest {
     private static final List<String> DOORS = List.of("grpc", "http", "bulk", "flight", "admin");
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A node freezes and is considered dead. Its successor starts, and takes over its clients. Then the old process
 /// resumes.
+@Tag(Effort.WIDE)
 class ZombieTest {
     private static final long ROWS = 5_000;
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the recipes of `docs/cluster.md` word for word, with Debian's Postgres and HAProxy, and checks what the page
 /// promises. Only `scp` and the script `openwit` are stand-ins.
+@Tag(Effort.WIDE)
 class ClusterRecipesTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String CURL = "curl --silent --show-error --max-time 60 --cacert shared/ca.pem ";

@@ -29,10 +29,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Cuts the power after each disk operation of a running archive. Each unforced item is kept or lost independently.
 /// From the remaining data and the WAL, the next start must restore an archive that has every batch once.
+@Tag(Effort.SLOW)
 class ArchivePowerCutTest {
     private static final Path ARCHIVE = Setup.DATA.resolve("archive");
     private static final int BATCHES = 24;

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Damages a WAL of several segments in one place at a time.
+@Tag(Effort.SLOW)
 class DamageTest {
     /// Number of random positions per file for flipped bits and cuts, in addition to the edges of groups.
     private static final int SAMPLES = Integer.getInteger("simulation.samples", 250);

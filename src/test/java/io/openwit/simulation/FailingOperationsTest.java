@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Failure;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Operation N of a script fails, once or permanently, for every N. A build draws some N.
+@Tag(Effort.SLOW)
 class FailingOperationsTest {
     private static long operations() {
         World world = new World(Script.SEED, Mutation.NONE, 6);

@@ -16,12 +16,14 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs the simulation on a WAL with a deliberate mistake. The simulation must detect each mistake; otherwise it
 /// would not detect real ones either.
 ///
 /// A mistake is either in the disk, or in a class of the WAL that is patched while it is loaded.
+@Tag(Effort.WIDE)
 class MutantsTest {
     /// A mistake counts as undetected after this many seeds.
     private static final int SEEDS = 400;

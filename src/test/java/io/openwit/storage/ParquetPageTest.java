@@ -3,6 +3,7 @@ package io.openwit.storage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.otlp.OtlpRequests;
 import io.openwit.otlp.Reading;
@@ -18,12 +19,14 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The calls of `docs/parquet.md` read the directory of a storage with several tenants, signals and days.
+@Tag(Effort.WIDE)
 class ParquetPageTest {
     private static final long DAY = 86_400_000_000_000L;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.columnar.read.BatchOpener;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.parquet.ParquetMerge;
@@ -35,12 +36,14 @@ import org.apache.parquet.schema.GroupType;
 import org.apache.parquet.schema.LogicalTypeAnnotation.TimestampLogicalTypeAnnotation;
 import org.apache.parquet.schema.Type;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Other programs read the Parquet files of a storage node, and find the rows that were sent.
+@Tag(Effort.WIDE)
 class ParquetReadersTest {
     private static final int BATCHES = 3;
 

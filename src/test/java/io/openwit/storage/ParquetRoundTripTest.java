@@ -25,12 +25,14 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.ipc.ArrowReader;
 import org.apache.arrow.vector.ipc.ArrowStreamWriter;
 import org.duckdb.DuckDBResultSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Random requests that a storage node has converted to Parquet can be converted back to OTLP. All rows equal their
 /// canonical form and keep their order.
+@Tag(Effort.SLOW)
 class ParquetRoundTripTest {
     private static final int BATCHES = 4;
     private static final int REQUESTS_PER_BATCH = Effort.of(30, 300);

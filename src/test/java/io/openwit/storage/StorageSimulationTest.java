@@ -2,13 +2,16 @@ package io.openwit.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Landing, conversion, merge, retention and recovery with kills, power cuts, full and failing disks, and flipped bits.
+@Tag(Effort.SLOW)
 class StorageSimulationTest {
     private static final Logger LOG = Logger.getLogger("io.openwit");
 

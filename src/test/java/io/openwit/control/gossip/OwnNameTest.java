@@ -3,13 +3,16 @@ package io.openwit.control.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs a process with a host name of its own, and with no network but loopback.
+@Tag(Effort.WIDE)
 class OwnNameTest {
     @Test
     void aMemberStartsAlthoughTheHostNameHasNoAddress() throws Exception {

@@ -2,16 +2,19 @@ package io.openwit.lake.engines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.TestLake;
 import io.openwit.model.Signal;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// PyIceberg reads a bucket through the catalog in Postgres.
+@Tag(Effort.WIDE)
 class PyIcebergTest extends EngineContract {
     private static final List<String> LISTS_OF_STRUCTS = List.of("events", "links", "quantiles", "exemplars");
 

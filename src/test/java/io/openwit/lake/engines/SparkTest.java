@@ -17,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /// Spark reads and changes the tables in a directory through the catalog in Postgres.
 @Tag(Effort.NIGHTLY)
+@Tag(Effort.WIDE)
 class SparkTest extends EngineContract {
     @Override
     TestLake newLake(Path dir) throws Exception {

@@ -10,6 +10,7 @@ import io.openwit.disk.FileDisk;
 import io.openwit.erase.Eraser;
 import io.openwit.erase.Erasure;
 import io.openwit.erase.Erasures;
+import io.openwit.guards.Effort;
 import io.openwit.lake.TableShape;
 import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.LakeFile;
@@ -58,11 +59,13 @@ import org.apache.iceberg.exceptions.CommitFailedException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Effort.WIDE)
 class LakeErasureTest {
     private static final String GONE = ERASED.value();
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);

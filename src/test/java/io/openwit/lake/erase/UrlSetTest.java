@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,9 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class UrlSetTest {
     /// Ten times the objects that an erasure holds in memory. Hundreds of them share their chains.
     private static final int OBJECTS = 20_000;

@@ -2,6 +2,7 @@ package io.openwit.lake.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.SharedPostgres;
 import io.openwit.model.BatchId;
@@ -18,9 +19,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Nodes that have all found a batch unclaimed publish it at the same moment.
+@Tag(Effort.SLOW)
 class RivalPublishersTest {
     private static final int NODES = 4;
     private static final int BATCHES = 25;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.objects.ObjectUrl;
 import java.io.ByteArrayOutputStream;
@@ -22,12 +23,14 @@ import org.apache.avro.generic.GenericDatumWriter;
 import org.apache.avro.generic.GenericRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A wrong bit in a table's metadata must not make a live object look like an orphan.
+@Tag(Effort.SLOW)
 class DamagedMetadataTest {
     private static final Duration ORPHANED = Orphans.MIN_AGE.plusHours(1);
 

@@ -3,6 +3,7 @@ package io.openwit.lake.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.LakeFile;
 import io.openwit.lake.ledger.LakePartition;
@@ -29,6 +30,7 @@ import org.apache.iceberg.GenericStatisticsFile;
 import org.apache.iceberg.TableProperties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Expiry of snapshots, and orphans.
+@Tag(Effort.WIDE)
 class LakeDeletionTest {
     private static final Duration EXPIRED = OldSnapshots.KEEP.plusHours(1);
     private static final Duration ORPHANED = Orphans.MIN_AGE.plusHours(1);

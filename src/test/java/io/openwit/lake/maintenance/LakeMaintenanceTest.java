@@ -3,6 +3,7 @@ package io.openwit.lake.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.ledger.LakeSetBackException;
 import io.openwit.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.model.BatchId;
@@ -27,10 +28,12 @@ import org.apache.iceberg.exceptions.CommitFailedException;
 import org.apache.iceberg.expressions.Expressions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Retention, and the schedule of all tasks.
+@Tag(Effort.SLOW)
 class LakeMaintenanceTest {
     @TempDir
     Path dir;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.model.BatchId;
 import io.openwit.parquet.ParquetFooter;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Effort.WIDE)
 class LakeMergeTest {
     private static final String UPLOADED = "after put .*parquet";
     private static final Duration QUIET = Merging.QUIET.plusMinutes(10);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.Lake;
 import io.openwit.lake.TestLake;
 import io.openwit.lake.ledger.LakeSetBackException;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Postgres is replaced by an older copy of itself while the storage nodes run.
+@Tag(Effort.SLOW)
 class RepairTest {
     private static final int ROWS = 10;
     private static final Duration LIMIT = Duration.ofMinutes(2);

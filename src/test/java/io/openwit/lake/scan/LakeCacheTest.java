@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.lake.Lake;
 import io.openwit.lake.LakeConfig;
 import io.openwit.metastore.MetadataDatabase;
@@ -34,9 +35,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.SLOW)
 class LakeCacheTest {
     private static final long PATIENCE = Duration.ofMinutes(1).toNanos();
 

@@ -1,5 +1,6 @@
 package io.openwit.lake.simulation;
 
+import io.openwit.guards.Effort;
 import io.openwit.metastore.MetadataDatabase;
 import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
@@ -7,10 +8,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /// Publishes and commits with copies on several nodes, lost answers, crashes, and an engine that compacts.
+@Tag(Effort.SLOW)
 class LakeSimulationTest {
     private static final Logger OURS = Logger.getLogger("io.openwit");
     private static final Logger ICEBERG = Logger.getLogger("org.apache.iceberg");

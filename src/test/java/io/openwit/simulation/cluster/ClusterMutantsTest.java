@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Takes one protection out of the cluster at a time. The simulation must find each of these mistakes.
 @ExtendWith(Quiet.class)
+@Tag(Effort.WIDE)
 class ClusterMutantsTest {
     /// A short run of three standalone members, one of whose disks fills up. If a mistake survives it, the search goes
     /// on with the following seeds.

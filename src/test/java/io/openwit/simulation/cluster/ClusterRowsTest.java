@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs of a cluster that carries rows, each determined by its seed. `-Dsimulation.seed=N` repeats a single seed.
 @ExtendWith(Quiet.class)
+@Tag(Effort.SLOW)
 class ClusterRowsTest {
     private static final int SEEDS = Effort.of(5, 100);
 

@@ -98,6 +98,7 @@ import org.junit.jupiter.api.parallel.ResourceLockTarget;
 /// Tests run in parallel, each with its own topic and group, except those that kill the broker.
 @Execution(ExecutionMode.CONCURRENT)
 @ResourceLock(value = KafkaSourceTest.BROKER, mode = ResourceAccessMode.READ, target = ResourceLockTarget.CHILDREN)
+@Tag(Effort.WIDE)
 abstract class KafkaSourceTest {
     static final String BROKER = "broker";
 

@@ -2,10 +2,13 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Effort.WIDE)
 class LibrdkafkaTest extends KafkaSourceTest {
     LibrdkafkaTest() {
         super(KafkaClients.LIBRDKAFKA);

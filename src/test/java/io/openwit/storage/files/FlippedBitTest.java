@@ -30,12 +30,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A flipped bit in any file of storage gives the right answer or an alarm, and the rows can be restored.
+@Tag(Effort.WIDE)
 class FlippedBitTest {
     private static final List<Rows> ROWS = List.of(
             new Rows(1, "acme", SealedLogs.MIDNIGHT, 3),

@@ -28,12 +28,14 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Storage starts with the data directory of a killed process.
+@Tag(Effort.WIDE)
 public class StorageCrashTest {
     private static final String COUNTS = "select batch_id, count(*) as n from logs group by 1 order by 1";
     private static final String BOTH_ONCE = "[\n{\"batch_id\":\"n1-5e0f93aa-3-1\",\"n\":4},\n"

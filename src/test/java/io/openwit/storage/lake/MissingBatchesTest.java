@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.lake.TestLake;
 import io.openwit.model.Signal;
 import io.openwit.storage.RawPut;
@@ -21,10 +22,12 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// With a lake, the claims tell which acknowledged batches are missing.
+@Tag(Effort.SLOW)
 class MissingBatchesTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String ONE = "n1-5e0f93aa-3-1";

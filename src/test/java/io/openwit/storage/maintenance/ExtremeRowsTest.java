@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// No accepted row fills the memory of a storage. The property `extreme.seed` repeats a run.
+@Tag(Effort.WIDE)
 class ExtremeRowsTest {
     /// Consecutive seeds put the texts into different columns.
     private static final int SEEDS = Effort.of(1, 4);

@@ -24,10 +24,12 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Many tenants send ten rows at a time.
+@Tag(Effort.WIDE)
 class ManyTenantsTest {
     private static final int TENANTS = Effort.of(100, 1_000);
     private static final int ROWS = 10;

@@ -5,6 +5,7 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
@@ -16,10 +17,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A shutdown does not wait until a large Parquet file is complete.
+@Tag(Effort.SLOW)
 class StopWhileWritingTest {
     private static final int BATCHES = 6;
     private static final int ROWS = 1_000;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.deadletter.BatchLetters;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.CutProxy;
 import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.handoff.FlightEndpoint;
@@ -20,10 +21,12 @@ import io.openwit.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The handoff sends to the storage that ships with OpenWit, over a connection that is cut again and again.
+@Tag(Effort.WIDE)
 class CutConnectionTest {
     private static final int CUTS = 16;
     private static final Duration LIMIT = Duration.ofSeconds(60);

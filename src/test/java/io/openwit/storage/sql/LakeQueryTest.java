@@ -12,6 +12,7 @@ import io.openwit.columnar.GivenRows;
 import io.openwit.columnar.RandomRows;
 import io.openwit.columnar.Schemas;
 import io.openwit.columnar.Sealer;
+import io.openwit.guards.Effort;
 import io.openwit.lake.TableShape;
 import io.openwit.model.BatchId;
 import io.openwit.model.Origin;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag(Effort.WIDE)
 class LakeQueryTest {
     private static final String EXPLAIN = "explain select severity + 1 from logs where severity > 5";
     private static final long DAY = 86_400_000_000_000L;

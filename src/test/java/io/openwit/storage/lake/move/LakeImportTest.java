@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.lake.Lake;
 import io.openwit.lake.TableShape;
@@ -37,11 +38,13 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Effort.WIDE)
 class LakeImportTest {
 
     private static final ImportLimits USUAL = ImportLimits.ofHeap(1L << 30);
