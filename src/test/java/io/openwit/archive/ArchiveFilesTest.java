@@ -165,7 +165,7 @@ class ArchiveFilesTest {
         drain();
         Path stream = streams().getFirst();
         byte[] whole = Files.readAllBytes(stream);
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         long first = list(ArchiveSelection.ALL).getFirst().batches().getFirst().offset();
 

@@ -42,7 +42,7 @@ class ArchiveScrubTest {
     @TempDir
     Path data;
 
-    private final long seed = System.nanoTime();
+    private final long seed = Effort.SEED;
     private final Random random = new Random(seed);
     private final TestClocks clocks = new TestClocks(FIRST_DAY);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());

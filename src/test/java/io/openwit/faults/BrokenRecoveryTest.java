@@ -32,7 +32,7 @@ class BrokenRecoveryTest {
     @Test
     void threeKillsInARecoveryChangeNeitherIdsNorRowsNorVerdicts() throws Exception {
         Needs.strace();
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         try (Surroundings outside = new Surroundings(directory, new Random(seed))) {
             Path data = directory.resolve("data");
             Map<String, String> settings = outside.settings(data);

@@ -42,7 +42,7 @@ class FailedForceTest {
     void nothingIsAcknowledgedBehindItAndTheProcessEndsWithCode3(@TempDir Path directory) throws Exception {
         Needs.loopDevices();
         Needs.strace();
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         try (Surroundings outside = new Surroundings(directory, random);
                 Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {

@@ -44,7 +44,7 @@ class FullDiskTest {
     @TempDir
     Path directory;
 
-    private final long seed = System.nanoTime();
+    private final long seed = Effort.SEED;
     private final Random random = new Random(seed);
     private long probesAccepted;
 

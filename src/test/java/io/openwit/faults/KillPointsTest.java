@@ -50,7 +50,7 @@ class KillPointsTest {
     @Timeout(60 * 60)
     void everyAcknowledgedRowIsStoredOnce(@TempDir Path directory) throws Exception {
         Needs.strace();
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         try (Surroundings outside = new Surroundings(directory, random)) {
             outside.openStorage();

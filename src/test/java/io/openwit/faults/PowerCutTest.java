@@ -30,7 +30,7 @@ class PowerCutTest {
     @TempDir
     Path directory;
 
-    private final long seed = System.nanoTime();
+    private final long seed = Effort.SEED;
     private final Random random = new Random(seed);
 
     @BeforeEach

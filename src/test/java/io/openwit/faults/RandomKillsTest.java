@@ -30,7 +30,7 @@ class RandomKillsTest {
     @Test
     @Timeout(150 * 60)
     void everyAcknowledgedRowIsStoredOnce(@TempDir Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         try (Surroundings outside = new Surroundings(directory, random)) {
             outside.openStorage();

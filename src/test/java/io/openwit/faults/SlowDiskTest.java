@@ -46,7 +46,7 @@ class SlowDiskTest {
     void requestsAreAnsweredByTheirDeadlineAndMemoryIsBounded(@TempDir Path directory) throws Exception {
         Needs.root();
         Needs.strace();
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         try (Surroundings outside = new Surroundings(directory, new Random(seed))) {
             outside.openStorage();
             Map<String, String> settings = outside.settings(directory.resolve("data"));

@@ -25,7 +25,7 @@ class WriteBackFailureTest {
     @Test
     void theProcessEndsWithCode3AndNothingAcknowledgedIsLost(@TempDir Path directory) throws Exception {
         Needs.loopDevices();
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         try (Surroundings outside = new Surroundings(directory, new Random(seed));
                 Mount memory = Mount.tmpfs(directory.resolve("memory"), REAL_BYTES);
                 Mount disk = Mount.ext4(memory.path().resolve("image"), directory.resolve("disk"), PROMISED_BYTES)) {

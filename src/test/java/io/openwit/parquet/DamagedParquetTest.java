@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.Signal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class DamagedParquetTest {
 
     @Test
     void changedBytesAreFoundOrChangeNoValue() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         SplittableRandom random = new SplittableRandom(seed);
         Path file = write(dir.resolve("1.parquet"), Signal.LOGS, List.of(drawn(Signal.LOGS, seed, 5)));
         List<List<String>> rows = read(file, Signal.LOGS);

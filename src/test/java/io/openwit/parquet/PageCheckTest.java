@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.DiskFile;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import java.io.IOException;
@@ -48,7 +49,7 @@ class PageCheckTest {
     @ParameterizedTest
     @EnumSource
     void goodFilesOfBothWritersPass(Signal signal) throws Exception {
-        long seed = Long.getLong("simulation.seed", System.nanoTime());
+        long seed = Long.getLong("simulation.seed", Effort.SEED);
         for (int round = 0; round < Integer.getInteger("pagecheck.rounds", 2); round++) {
             Path own = WrittenRows.write(
                     dir.resolve("own.parquet"), signal, List.of(WrittenRows.drawn(signal, seed + round, 12)));

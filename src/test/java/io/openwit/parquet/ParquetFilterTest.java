@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.bench.BenchBatches;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
@@ -74,7 +75,7 @@ class ParquetFilterTest {
     @ParameterizedTest
     @EnumSource
     void otherRowsKeepTheirValuesAndTheirOrder(Signal signal) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Path source = drawn(signal, seed);
         Path target = dir.resolve("target.parquet");
 
@@ -91,7 +92,7 @@ class ParquetFilterTest {
     @ParameterizedTest
     @EnumSource
     void duckDbKeepsValuesFieldIdsAndTheListOfBatches(Signal signal) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Path source = drawn(signal, seed);
         Path target = dir.resolve("target.parquet");
 

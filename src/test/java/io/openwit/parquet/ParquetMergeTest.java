@@ -58,7 +58,7 @@ class ParquetMergeTest {
     @ParameterizedTest
     @EnumSource
     void randomRowsOfSmallRowGroupsAreEncodedAgain(Signal signal) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         List<Batch> batches = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             batches.add(drawn(signal, seed + i, 30));

@@ -58,7 +58,7 @@ final class ClusterEvents {
     }
 
     private final Cluster cluster;
-    private final Random random = new Random();
+    private final Random random = new Random(Effort.SEED);
     private final List<Seen> seen = new ArrayList<>();
 
     ClusterEvents(Cluster cluster) {

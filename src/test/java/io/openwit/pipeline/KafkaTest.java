@@ -48,7 +48,7 @@ class KafkaTest {
 
     @Test
     void everyRecordIsStoredOnceAfterSeveralKills(@TempDir Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         try (KafkaBroker broker = KafkaBroker.shared()) {
             broker.create(TOPIC, PARTITIONS);

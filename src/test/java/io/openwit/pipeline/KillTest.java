@@ -33,7 +33,7 @@ class KillTest {
 
     @Test
     void everyAcknowledgedRowIsStoredOnceAfterKills(@TempDir Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         Map<String, String> settings = Shape.withEmbeddedPostgres(directory.resolve("data"), "n1");
         NodeProcess node = NodeProcess.start(directory, "standalone", settings);

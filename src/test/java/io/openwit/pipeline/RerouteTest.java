@@ -35,7 +35,7 @@ class RerouteTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void rowsGoPastNodesThatAreLostAndAreStoredOnce() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0)
                 .withSql(256L << 20, 1, LIMIT.multipliedBy(5), 10_000_000);
         try (RunningStorage storage = RunningStorage.start(config);

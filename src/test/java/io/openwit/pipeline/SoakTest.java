@@ -135,7 +135,7 @@ class SoakTest {
     @Timeout(2 * 60 * 60)
     void everyAcknowledgedRowIsStoredOnceWhateverIsKilled(
             @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Map<String, String> settings = Map.of("storage_node.sql.memory_bytes", "256MiB");
         AtomicReference<CutProxy> proxy = new AtomicReference<>();
         try (Deployment nodes = Shape.split(directory, settings, port -> {

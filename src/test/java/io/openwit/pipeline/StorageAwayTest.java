@@ -58,7 +58,7 @@ class StorageAwayTest {
     @Test
     @Timeout(2 * 60 * 60)
     void acknowledgementsGoOnMemoryStaysFlatAndEverythingArrives(@TempDir Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         try (NodeProcess storage = NodeProcess.start(
                 directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
                 NodeProcess node = NodeProcess.launch(

@@ -57,7 +57,7 @@ class TenantsTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void aFloodCostsAnotherTenantLittleOfItsRate(@TempDir Path directory) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         // The requests of the flood would fill this buffer several times.
         settings.put("processing.buffer.max_size_bytes", "8MiB");

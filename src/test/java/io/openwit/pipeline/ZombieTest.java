@@ -38,7 +38,7 @@ class ZombieTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void underLoadEveryRowIsStoredOnce() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
         try (RunningStorage storage = RunningStorage.start(config);
                 CutProxy toStorage = new CutProxy(storage.node.port());

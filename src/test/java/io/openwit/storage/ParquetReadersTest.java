@@ -54,7 +54,7 @@ class ParquetReadersTest {
     private static final int FIRST_CHECKOUT = 50_000;
 
     private static final Pattern GROUPS_READ = Pattern.compile("(?:reading|Scanned:) (\\d+) / (\\d+)");
-    private static final long SEED = System.nanoTime();
+    private static final long SEED = Effort.SEED;
 
     @TempDir
     static Path dir;

@@ -45,7 +45,7 @@ class ParquetRoundTripTest {
     @ParameterizedTest
     @EnumSource
     void rowsComeBackFromParquetAsTheyCame(Signal signal) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir));
                 RawPut put = storage.put().schema(signal)) {
             for (int i = 0; i < BATCHES; i++) {

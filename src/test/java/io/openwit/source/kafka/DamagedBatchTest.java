@@ -2,6 +2,7 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -27,7 +28,7 @@ class DamagedBatchTest {
 
     @Test
     void noGoodBatchIsPassedBetweenDamagedOnes() {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         for (int round = 0; round < 1_000; round++) {
             List<Long> starts = new ArrayList<>(List.of(0L));

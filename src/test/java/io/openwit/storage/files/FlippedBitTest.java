@@ -49,7 +49,7 @@ class FlippedBitTest {
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
     private final StorageConfig config =
             RunningStorage.config(SteppedStore.ROOT).withRetention(RetentionConfig.ofDays(30));
-    private final long seed = Long.getLong("simulation.seed", System.nanoTime());
+    private final long seed = Long.getLong("simulation.seed", Effort.SEED);
     private final Random random = new Random(seed);
 
     enum Kind {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.FileDisk;
+import io.openwit.guards.Effort;
 import io.openwit.handoff.TestClocks;
 import io.openwit.parquet.ParquetFooter;
 import io.openwit.pipeline.ReleasedData;
@@ -36,7 +37,7 @@ class ReleasedFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"89d7077", "50c5db9"})
     void everyFlipAfterTheFirstCheckIsFound(String release) throws Exception {
-        long seed = Long.getLong("simulation.seed", System.nanoTime());
+        long seed = Long.getLong("simulation.seed", Effort.SEED);
         Random random = new Random(seed);
         SteppedStore process = start(release);
         try (Store store = process.store) {

@@ -23,7 +23,7 @@ class ExtremeRowsTest {
 
     @Test
     void repeatedAndLargeTextsAreConvertedMergedAndQueriedWithASmallHeap() throws Exception {
-        long first = Long.getLong("extreme.seed", System.nanoTime());
+        long first = Long.getLong("extreme.seed", Effort.SEED);
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx96m",

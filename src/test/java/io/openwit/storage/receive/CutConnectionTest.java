@@ -38,7 +38,7 @@ class CutConnectionTest {
 
     @Test
     void rowsAreStoredOnceThoughAnswersAndDataAreLost() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir.resolve("storage"))).convert();

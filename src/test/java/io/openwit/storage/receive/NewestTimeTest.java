@@ -35,7 +35,7 @@ class NewestTimeTest {
     @ParameterizedTest
     @EnumSource
     void theNewestTimeIsTheOneThatArrowFindsInTheOpenedRows(Signal signal) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Effort.SEED;
         SplittableRandom random = new SplittableRandom(seed);
         try (RootAllocator allocator = new RootAllocator()) {
             for (int i = 0; i < BATCHES; i++) {

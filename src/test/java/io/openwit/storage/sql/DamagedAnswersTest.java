@@ -35,7 +35,7 @@ class DamagedAnswersTest {
     @TempDir
     Path dir;
 
-    private final long seed = Long.getLong("simulation.seed", System.nanoTime());
+    private final long seed = Long.getLong("simulation.seed", Effort.SEED);
     private final Random random = new Random(seed);
 
     private static void put(RunningStorage storage, String tenant, int batch, int rows) {
