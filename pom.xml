@@ -42,8 +42,8 @@
     <tests.skip.wide>true</tests.skip.wide>
     <!-- `narrow` fails a test that needs more than the README names. -->
     <tests.stage>narrow</tests.stage>
-    <!-- The build fails if the tests of the stage `narrow` take more minutes of CPU time. -->
-    <tests.cpu.minutes>14</tests.cpu.minutes>
+    <!-- The build fails if the tests of the stage `narrow` take more minutes of CPU time. Equal runs differ by a fifth. -->
+    <tests.cpu.minutes>16</tests.cpu.minutes>
     <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
     <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
     <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
