@@ -21,7 +21,7 @@
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
     <!-- The jars that the script `openwit` runs. -->
     <lib.directory>${project.basedir}/target/lib</lib.directory>
-    <!-- The JVM flags of every process. io.openwit.process.JvmFlags checks them at start. -->
+    <!-- The JVM flags of every process. io.openwit.base.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
     <!-- How many inputs each fuzz target gets in `nightly`, and each property of jqwik in a build. -->

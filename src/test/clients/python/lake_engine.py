@@ -1,4 +1,4 @@
-"""Reads the tables of a lake with PyIceberg or Spark, for the tests in io.openwit.lake.engines.
+"""Reads the tables of a lake with PyIceberg or Spark, for the tests in io.openwit.storage.lake.engines.
 
     lake_engine.py RECIPE
 

@@ -1,6 +1,6 @@
 package io.openwit.admin;
 
-import io.openwit.tls.ServerTls;
+import io.openwit.base.tls.ServerTls;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.openwit.admin;
 
-import io.openwit.model.HttpPath;
+import io.openwit.base.model.HttpPath;
 import java.util.Arrays;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package io.openwit.admin;
 
-import io.openwit.connection.HeadDeadline;
-import io.openwit.connection.LargeHeaders;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.net.HeadDeadline;
+import io.openwit.base.net.LargeHeaders;
+import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.server.ConnectionFactory;

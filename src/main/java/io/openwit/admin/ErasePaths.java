@@ -4,7 +4,7 @@ import static io.openwit.admin.Answers.error;
 import static io.openwit.admin.Answers.json;
 
 import io.openwit.admin.AdminApi.Erasing;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.openwit.admin;
 
-import io.openwit.model.Clocks;
+import io.openwit.base.model.Clocks;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;

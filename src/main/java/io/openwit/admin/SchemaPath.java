@@ -5,8 +5,8 @@ import static io.openwit.admin.Answers.json;
 
 import io.openwit.admin.AdminApi.Schemas;
 import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.client.AdminClient;
 import io.openwit.config.ConfigException;
 import io.openwit.config.SettingVariables;
-import io.openwit.process.CommandException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;

@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
-import io.openwit.archive.ArchiveDamage;
-import io.openwit.archive.bucket.BucketReader;
+import io.openwit.follower.archive.ArchiveDamage;
+import io.openwit.follower.archive.bucket.BucketReader;
 import java.io.PrintWriter;
 
 /// Prints each damage of an archive, and counts them.

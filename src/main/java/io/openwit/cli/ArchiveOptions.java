@@ -1,15 +1,15 @@
 package io.openwit.cli;
 
-import io.openwit.archive.ArchiveReader;
-import io.openwit.archive.ArchiveSelection;
-import io.openwit.archive.bucket.BucketReader;
-import io.openwit.disk.Disk;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.objects.ObjectStore;
-import io.openwit.objects.ObjectUrl;
-import io.openwit.objects.ObjectsRefusedException;
-import io.openwit.process.CommandException;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.ObjectsRefusedException;
+import io.openwit.base.process.CommandException;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.bucket.BucketReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

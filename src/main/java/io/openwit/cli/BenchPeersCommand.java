@@ -1,14 +1,14 @@
 package io.openwit.cli;
 
-import io.openwit.bench.BenchDirectory;
-import io.openwit.bench.Contender;
-import io.openwit.bench.LoadShape;
-import io.openwit.bench.PeersBench;
-import io.openwit.bench.PeersPlan;
-import io.openwit.bench.PeersReport;
-import io.openwit.load.LoadOptions.Protocol;
-import io.openwit.model.Signal;
-import io.openwit.process.CommandException;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.BenchDirectory;
+import io.openwit.cli.bench.Contender;
+import io.openwit.cli.bench.LoadShape;
+import io.openwit.cli.bench.PeersBench;
+import io.openwit.cli.bench.PeersPlan;
+import io.openwit.cli.bench.PeersReport;
+import io.openwit.cli.load.LoadOptions.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
+import io.openwit.base.process.ExitCode;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.process.ExitCode;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.openwit.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import io.openwit.admin.client.AdminClient;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.TerminalText;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.TerminalText;
+import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
 import java.util.List;

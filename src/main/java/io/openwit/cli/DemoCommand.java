@@ -1,18 +1,18 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.Demo;
+import io.openwit.cli.demo.DemoLake;
+import io.openwit.cli.demo.ShopTraffic;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.demo.BrokerProcess;
-import io.openwit.demo.Demo;
-import io.openwit.demo.DemoLake;
-import io.openwit.demo.ShopTraffic;
 import io.openwit.node.NodeRuntime;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.JvmFlags;
-import io.openwit.process.SystemClocks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
-import io.openwit.erase.Place;
-import io.openwit.model.TenantId;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
+import io.openwit.admin.erase.Place;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.cli.client.AdminClient;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.time.Duration;

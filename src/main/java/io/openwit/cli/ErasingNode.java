@@ -1,9 +1,9 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
-import io.openwit.erase.Place;
-import io.openwit.model.TenantId;
-import io.openwit.process.CommandException;
+import io.openwit.admin.erase.Place;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.client.AdminClient;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

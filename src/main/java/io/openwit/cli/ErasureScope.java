@@ -1,13 +1,13 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.admin.erase.Place;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.net.Hosts;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.client.AdminClient;
 import io.openwit.config.ConfigException;
 import io.openwit.config.HostPort;
-import io.openwit.erase.Place;
-import io.openwit.model.MemberRole;
-import io.openwit.model.TenantId;
-import io.openwit.network.Hosts;
-import io.openwit.process.CommandException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.SystemClocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

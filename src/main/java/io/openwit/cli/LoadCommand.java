@@ -2,17 +2,17 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadProgress;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.config.ValueType;
-import io.openwit.load.LoadCounts;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadOptions.Protocol;
-import io.openwit.load.LoadProgress;
-import io.openwit.load.LoadReport;
-import io.openwit.load.LoadRun;
-import io.openwit.model.Signal;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.SystemClocks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

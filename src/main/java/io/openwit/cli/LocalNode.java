@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import io.openwit.base.process.CommandException;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
@@ -8,7 +9,6 @@ import io.openwit.config.HostPort;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.TlsRules;
-import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

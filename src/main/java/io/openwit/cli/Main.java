@@ -2,16 +2,16 @@ package io.openwit.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.NameCache;
+import io.openwit.base.process.ProcessLog;
+import io.openwit.base.process.Release;
+import io.openwit.base.process.TemporaryDirectory;
+import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ArgumentText;
 import io.openwit.config.ConfigException;
-import io.openwit.natives.LoadFailure;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.NameCache;
-import io.openwit.process.ProcessLog;
-import io.openwit.process.Release;
-import io.openwit.process.TemporaryDirectory;
-import io.openwit.process.TerminalText;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -81,7 +81,7 @@ public final class Main implements Runnable {
 
     public static void main(String[] arguments) {
         // Set before any code asks for a logger.
-        System.setProperty("java.util.logging.manager", "io.openwit.process.ProcessLog$Manager");
+        System.setProperty("java.util.logging.manager", "io.openwit.base.process.ProcessLog$Manager");
         NameCache.shorten();
         if (Arrays.stream(arguments).filter(word -> !word.startsWith("-")).findFirst().equals(Optional.of("run"))) {
             NodeLog.beforeConfiguration(List.of(arguments));

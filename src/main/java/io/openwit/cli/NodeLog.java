@@ -1,11 +1,11 @@
 package io.openwit.cli;
 
+import io.openwit.base.process.ProcessLog;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigKeys.LogFormat;
 import io.openwit.config.SettingVariables;
-import io.openwit.process.ProcessLog;
 import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;

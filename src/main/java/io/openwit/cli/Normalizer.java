@@ -1,6 +1,8 @@
 package io.openwit.cli;
 
-import io.openwit.columnar.read.SealedRows;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.SystemClocks;
 import io.openwit.config.Config;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RuleSections;
@@ -8,9 +10,7 @@ import io.openwit.gateway.DryRun;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.process.SystemClocks;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.util.Set;
 import java.util.function.Consumer;
 

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.TerminalText;
+import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.StandardStream;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.TerminalText;
 import java.io.OutputStream;
 import java.util.Locale;
 import picocli.CommandLine.Command;

@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
+import io.openwit.base.model.Clocks;
 import io.openwit.cli.terminal.ProgressBar;
-import io.openwit.model.Clocks;
 import java.io.PrintWriter;
 import java.util.Locale;
 

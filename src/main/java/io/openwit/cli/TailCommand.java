@@ -2,12 +2,12 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.admin.client.AdminClient;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.StandardStream;
 import io.openwit.cli.terminal.TailFormat;
-import io.openwit.model.Signal;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
 import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
 import io.openwit.gateway.access.Token;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.EnumSet;

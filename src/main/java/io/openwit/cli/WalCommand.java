@@ -1,16 +1,16 @@
 package io.openwit.cli;
 
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.config.ConfigException;
-import io.openwit.disk.FileDisk;
-import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
-import io.openwit.process.SystemClocks;
-import io.openwit.process.TerminalText;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;

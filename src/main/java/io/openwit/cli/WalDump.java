@@ -2,18 +2,18 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.model.Batch;
-import io.openwit.model.BatchId;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.wire.MalformedRequestException;
-import io.openwit.otlp.write.OtlpWriter;
-import io.openwit.otlp.write.RowJson;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalVerifier.BatchReader;
 import io.openwit.wal.WalVerifier.Damage;
 import io.openwit.wal.WalVerifier.StoredBatch;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.write.OtlpWriter;
+import io.openwit.wire.otlp.write.RowJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.openwit.cluster;
 
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.RowMask;
 import io.openwit.cluster.ClusterRoutes.Connection;
-import io.openwit.ingest.IngestNode;
-import io.openwit.model.BatchConsumer;
-import io.openwit.model.BatchHeader;
-import io.openwit.model.FingerprintKey;
-import io.openwit.model.RowMask;
+import io.openwit.wal.ingest.IngestNode;
 import java.util.Optional;
 import java.util.concurrent.Future;
 

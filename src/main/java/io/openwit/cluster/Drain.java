@@ -2,16 +2,16 @@ package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.control.ControlStore;
-import io.openwit.control.Routing;
-import io.openwit.disk.FileDisk;
-import io.openwit.model.Clocks;
-import io.openwit.model.ClusterView;
-import io.openwit.model.DrainOrder;
-import io.openwit.model.NodeId;
-import io.openwit.model.RoutingPlan;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.Routing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,16 +1,16 @@
 package io.openwit.cluster;
 
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.cluster.ClusterRoutes.Connection;
-import io.openwit.control.Routing.Fitness;
-import io.openwit.model.Batch;
-import io.openwit.model.BatchConsumer;
-import io.openwit.model.BatchHeader;
-import io.openwit.model.Clocks;
-import io.openwit.model.NodeId;
-import io.openwit.model.Outcome;
-import io.openwit.model.RowMask;
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.Metrics;
+import io.openwit.cluster.control.Routing.Fitness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.disk.FileDisk;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

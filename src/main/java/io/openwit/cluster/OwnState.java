@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
-import io.openwit.model.MemberState;
-import io.openwit.model.RoutingPlan;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.RoutingPlan;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;

@@ -1,12 +1,12 @@
 package io.openwit.cluster;
 
-import io.openwit.archive.ArchiveReader;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
-import io.openwit.disk.Disk;
-import io.openwit.model.Clocks;
+import io.openwit.follower.archive.ArchiveReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;

@@ -1,9 +1,9 @@
 package io.openwit.cluster;
 
-import io.openwit.ingest.Fencing;
-import io.openwit.model.Clocks;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.wal.ingest.Fencing;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

@@ -1,13 +1,13 @@
 package io.openwit.cluster;
 
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.cluster.PeerConnection.Reach;
+import io.openwit.cluster.control.Routing;
 import io.openwit.config.HostPort;
-import io.openwit.control.Routing;
-import io.openwit.model.Member;
-import io.openwit.model.MemberRole;
-import io.openwit.model.NodeId;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;

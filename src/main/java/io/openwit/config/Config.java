@@ -1,6 +1,6 @@
 package io.openwit.config;
 
-import io.openwit.model.NodeId;
+import io.openwit.base.model.NodeId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.openwit.config;
 
-import io.openwit.model.NodeId;
+import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

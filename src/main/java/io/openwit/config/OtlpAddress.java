@@ -2,8 +2,8 @@ package io.openwit.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.net.Hosts;
 import io.openwit.config.ValueType.WrongValueException;
-import io.openwit.network.Hosts;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Base64;

@@ -1,10 +1,10 @@
 package io.openwit.config;
 
+import io.openwit.base.model.TenantId;
+import io.openwit.base.net.Hosts;
 import io.openwit.config.ValueType.WrongValueException;
 import io.openwit.config.YamlValue.Items;
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.model.TenantId;
-import io.openwit.network.Hosts;
+import io.openwit.follower.handoff.FlightEndpoint;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;

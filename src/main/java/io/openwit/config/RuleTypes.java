@@ -1,6 +1,6 @@
 package io.openwit.config;
 
-import io.openwit.otlp.rules.TenantSchema;
+import io.openwit.wire.otlp.rules.TenantSchema;
 import java.util.List;
 
 /// The types of the keys with the rules for rows.

@@ -2,8 +2,8 @@ package io.openwit.config;
 
 import static java.util.stream.Collectors.joining;
 
-import io.openwit.model.TenantId;
-import io.openwit.otlp.rules.TenantSchema;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.otlp.rules.TenantSchema;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Pattern;

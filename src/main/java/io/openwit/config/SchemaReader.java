@@ -2,17 +2,17 @@ package io.openwit.config;
 
 import static java.util.stream.Collectors.joining;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.config.YamlValue.Empty;
 import io.openwit.config.YamlValue.Field;
 import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Text;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.rules.RowSchema;
-import io.openwit.otlp.rules.RowSchema.Declared;
-import io.openwit.otlp.rules.RowSchema.Type;
-import io.openwit.otlp.rules.RowSchema.Unknown;
-import io.openwit.otlp.rules.TenantSchema;
+import io.openwit.wire.otlp.rules.RowSchema;
+import io.openwit.wire.otlp.rules.RowSchema.Declared;
+import io.openwit.wire.otlp.rules.RowSchema.Type;
+import io.openwit.wire.otlp.rules.RowSchema.Unknown;
+import io.openwit.wire.otlp.rules.TenantSchema;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.openwit.config;
 
+import io.openwit.base.model.NodeId;
+import io.openwit.base.net.Hosts;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.config.YamlValue.Empty;
 import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Items;
 import io.openwit.config.YamlValue.Text;
-import io.openwit.model.NodeId;
-import io.openwit.network.Hosts;
-import io.openwit.objects.ObjectUrl;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.openwit.config;
 
+import io.openwit.base.reload.MistakenFileException;
 import io.openwit.config.YamlValue.Empty;
 import io.openwit.config.YamlValue.Field;
 import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Items;
 import io.openwit.config.YamlValue.Text;
-import io.openwit.reload.MistakenFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,10 +1,10 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.model.BatchHeader.SourceRange;
-import io.openwit.model.Signal;
-import io.openwit.telemetry.RequestTrace;
 import org.jspecify.annotations.Nullable;
 
 /// One OTLP export request from a door.

@@ -1,10 +1,10 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Refusal;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Outcome.Unavailable;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

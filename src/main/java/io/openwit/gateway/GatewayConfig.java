@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
 import io.openwit.gateway.access.AccessHeaders;
-import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.time.Duration;
 
 /// The limits of the gateway. Each is a configuration key or derived from one.

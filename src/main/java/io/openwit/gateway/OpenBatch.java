@@ -1,14 +1,14 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Columns;
-import io.openwit.model.BatchHeader.SourceRange;
-import io.openwit.model.BatchId;
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.RequestTrace;
-import io.openwit.telemetry.Telemetry.Timing;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.RequestTrace;
+import io.openwit.base.telemetry.Telemetry.Timing;
+import io.openwit.wire.columnar.Columns;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

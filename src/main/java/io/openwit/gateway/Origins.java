@@ -1,8 +1,8 @@
 package io.openwit.gateway;
 
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
-import io.openwit.telemetry.OriginMark;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.telemetry.OriginMark;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /// Names the batches of this gateway. A batch keeps its name when it is sent again, also to another ingest node.

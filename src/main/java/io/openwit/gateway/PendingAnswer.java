@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.model.Outcome;
+import io.openwit.base.model.Outcome;
 import java.util.concurrent.CompletableFuture;
 
 /// The answer to a request, which a door receives later. Thread-safe.

@@ -1,10 +1,10 @@
 package io.openwit.gateway;
 
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.Outcome.Unavailable;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -1,13 +1,13 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Columns;
-import io.openwit.columnar.RowOrdinals;
-import io.openwit.columnar.SectionContent;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.Sections.Section;
-import io.openwit.otlp.PartTarget;
-import io.openwit.otlp.answer.RequestTimes;
-import io.openwit.telemetry.Metrics;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.RowOrdinals;
+import io.openwit.wire.columnar.SectionContent;
+import io.openwit.wire.otlp.PartTarget;
+import io.openwit.wire.otlp.answer.RequestTimes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

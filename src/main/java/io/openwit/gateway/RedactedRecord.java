@@ -1,16 +1,16 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.bytes.Bytes;
-import io.openwit.model.Signal;
-import io.openwit.otlp.RejectedRows;
-import io.openwit.otlp.answer.NothingUnderstood;
-import io.openwit.otlp.json.JsonTranscoder;
-import io.openwit.otlp.rules.DamagedProtobuf;
-import io.openwit.otlp.rules.ReaderLimits;
-import io.openwit.otlp.rules.RowRules;
-import io.openwit.otlp.rules.Secrets;
-import io.openwit.otlp.wire.ByteSink;
-import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.answer.NothingUnderstood;
+import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.rules.DamagedProtobuf;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.Secrets;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

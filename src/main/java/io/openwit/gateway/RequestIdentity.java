@@ -1,14 +1,14 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Fingerprint;
-import io.openwit.columnar.SectionContent;
-import io.openwit.model.FingerprintKey;
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.Outcome.Unavailable;
-import io.openwit.otlp.answer.RequestTimes;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.SectionContent;
+import io.openwit.wire.otlp.answer.RequestTimes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.model.BatchConsumer;
+import io.openwit.base.model.BatchConsumer;
 import java.util.function.BooleanSupplier;
 
 /// An ingest node as the destination of batches. Open batches are kept by route, not by an index of the routing table,

@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Columns;
-import io.openwit.columnar.SectionContent;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.SectionContent;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

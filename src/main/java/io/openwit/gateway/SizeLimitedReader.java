@@ -1,18 +1,18 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.Columns;
-import io.openwit.model.Clocks;
-import io.openwit.model.FingerprintKey;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.OtlpReader;
-import io.openwit.otlp.answer.ReadResult;
-import io.openwit.otlp.answer.RequestTimes;
-import io.openwit.otlp.rules.ReaderLimits;
-import io.openwit.otlp.rules.RowRules;
-import io.openwit.otlp.rules.SeenKeys;
-import io.openwit.otlp.wire.LargeRequestException;
-import io.openwit.otlp.wire.MalformedRequestException;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.otlp.OtlpReader;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.SeenKeys;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 

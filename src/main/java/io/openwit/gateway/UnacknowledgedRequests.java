@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
-import io.openwit.model.Clocks;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;

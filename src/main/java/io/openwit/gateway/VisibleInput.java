@@ -1,11 +1,11 @@
 package io.openwit.gateway;
 
-import io.openwit.columnar.bytes.Bytes;
-import io.openwit.model.Signal;
-import io.openwit.otlp.RejectedRows;
-import io.openwit.otlp.answer.NothingUnderstood;
-import io.openwit.otlp.rules.ReaderLimits;
-import io.openwit.otlp.rules.RowRules;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.answer.NothingUnderstood;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
 import java.util.Arrays;
 import java.util.Optional;
 

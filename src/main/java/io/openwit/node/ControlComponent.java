@@ -1,10 +1,10 @@
 package io.openwit.node;
 
+import io.openwit.base.model.RoutingPlan;
+import io.openwit.cluster.control.ControlPlane;
+import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.Thresholds;
 import io.openwit.config.ConfigKeys;
-import io.openwit.control.ControlPlane;
-import io.openwit.control.ControlStore;
-import io.openwit.control.Thresholds;
-import io.openwit.model.RoutingPlan;
 import java.time.Duration;
 
 /// The control plane in this process.

@@ -1,8 +1,8 @@
 package io.openwit.node;
 
+import io.openwit.base.process.CommandException;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.HostPort;
-import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.LinkedHashMap;

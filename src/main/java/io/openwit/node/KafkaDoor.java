@@ -1,7 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.admin.AdminApi.KafkaPage;
-import io.openwit.process.CommandException;
+import io.openwit.base.process.CommandException;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;

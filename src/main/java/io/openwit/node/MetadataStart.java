@@ -1,15 +1,15 @@
 package io.openwit.node;
 
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.postgres.EmbeddedPostgresServer;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.PostgresPrograms;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Release;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.config.ConfigKeys;
-import io.openwit.disk.FileDisk;
-import io.openwit.metastore.EmbeddedPostgresServer;
-import io.openwit.metastore.EpochNote;
-import io.openwit.metastore.MetadataDatabase;
-import io.openwit.metastore.MetastoreConfigException;
-import io.openwit.metastore.PostgresPrograms;
-import io.openwit.process.CommandException;
-import io.openwit.process.Release;
-import io.openwit.telemetry.Alarm;
+import io.openwit.follower.metastore.EpochNote;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;

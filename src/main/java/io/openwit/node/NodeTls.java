@@ -1,17 +1,17 @@
 package io.openwit.node;
 
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.Certificates;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.TlsKeys;
 import io.openwit.config.rules.TlsRules;
-import io.openwit.model.Clocks;
-import io.openwit.process.CommandException;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.telemetry.Telemetry;
-import io.openwit.tls.Certificates;
-import io.openwit.tls.ClientTls;
-import io.openwit.tls.ServerTls;
-import io.openwit.tls.ServerTls.ClientCertificates;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.openwit.node;
 
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStores;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.ObjectsRefusedException;
+import io.openwit.base.process.CommandException;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.LakeRules;
-import io.openwit.objects.ObjectStore;
-import io.openwit.objects.ObjectStores;
-import io.openwit.objects.ObjectUrl;
-import io.openwit.objects.ObjectsRefusedException;
-import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.logging.Logger;

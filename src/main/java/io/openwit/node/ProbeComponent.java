@@ -1,11 +1,11 @@
 package io.openwit.node;
 
 import io.openwit.admin.ProbeServer;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.StopSteps;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
-import io.openwit.model.Clocks;
-import io.openwit.process.CommandException;
-import io.openwit.process.StopSteps;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

@@ -1,14 +1,14 @@
 package io.openwit.node;
 
+import io.openwit.base.process.CommandException;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.SpanExport;
+import io.openwit.base.tls.Certificates;
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.TracingRules;
-import io.openwit.process.CommandException;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.reload.ReloadedFiles;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.SpanExport;
-import io.openwit.tls.Certificates;
-import io.openwit.tls.TlsFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

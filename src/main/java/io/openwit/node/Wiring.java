@@ -1,15 +1,15 @@
 package io.openwit.node;
 
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.DataDirectory;
+import io.openwit.base.process.Loops;
+import io.openwit.base.process.StopWatch;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.Role;
 import io.openwit.config.rules.MemoryPlan;
-import io.openwit.model.Clocks;
-import io.openwit.process.DataDirectory;
-import io.openwit.process.Loops;
-import io.openwit.process.StopWatch;
-import io.openwit.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;

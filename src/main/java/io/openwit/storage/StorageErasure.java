@@ -1,7 +1,7 @@
 package io.openwit.storage;
 
-import io.openwit.disk.Disk;
-import io.openwit.model.Errands;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Errands;
 import io.openwit.storage.files.StoredTenant;
 import java.io.IOException;
 import java.nio.file.Path;

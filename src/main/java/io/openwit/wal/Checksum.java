@@ -19,7 +19,7 @@ final class Checksum {
         return this;
     }
 
-    /// Starts the checksum of a part, which [io.openwit.disk.Crc32cMath] joins with others.
+    /// Starts the checksum of a part, which [io.openwit.base.disk.Crc32cMath] joins with others.
     Checksum beginUnseeded() {
         crc.reset();
         return this;

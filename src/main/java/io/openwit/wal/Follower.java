@@ -1,7 +1,7 @@
 package io.openwit.wal;
 
-import io.openwit.model.Erased;
-import io.openwit.model.Wakeup;
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.Wakeup;
 import java.io.IOException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.openwit.wal;
 
-import io.openwit.model.BatchHeader;
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;

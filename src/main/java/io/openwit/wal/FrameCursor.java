@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.model.Erased;
+import io.openwit.base.model.Erased;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

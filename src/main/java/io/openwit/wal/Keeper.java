@@ -1,12 +1,12 @@
 package io.openwit.wal;
 
-import io.openwit.disk.Disk;
-import io.openwit.model.Clocks;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.LoopTimes.State;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.LoopTimes.State;
+import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.disk.FreeSpace;
+import io.openwit.base.disk.FreeSpace;
 import org.jspecify.annotations.Nullable;
 
 /// Tells whether the WAL has room for more: in the open segment, within `processing.wal.max_bytes`, and on the volume.

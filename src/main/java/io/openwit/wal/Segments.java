@@ -1,7 +1,7 @@
 package io.openwit.wal;
 
-import io.openwit.disk.Disk;
-import io.openwit.model.Erased;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Erased;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;

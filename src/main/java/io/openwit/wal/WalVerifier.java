@@ -1,11 +1,11 @@
 package io.openwit.wal;
 
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.disk.FileDisk;
-import io.openwit.model.BatchHeader;
-import io.openwit.model.BatchId;
-import io.openwit.model.WalStart;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.WalStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;

@@ -1,8 +1,8 @@
 package io.openwit.backends;
 
-import io.openwit.demo.BrokerProcess;
-import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.tls.Authority;
+import io.openwit.base.tls.Authority;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

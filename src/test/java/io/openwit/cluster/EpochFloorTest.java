@@ -2,11 +2,11 @@ package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.disk.Disk;
-import io.openwit.disk.FileDisk;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

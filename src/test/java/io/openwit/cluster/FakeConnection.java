@@ -1,9 +1,9 @@
 package io.openwit.cluster;
 
-import io.openwit.model.Batch;
-import io.openwit.model.BatchConsumer;
-import io.openwit.model.FingerprintKey;
-import io.openwit.model.Outcome;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Outcome;
 import java.util.Optional;
 
 /// A connection to an ingest node whose state the test sets. It takes no batches.

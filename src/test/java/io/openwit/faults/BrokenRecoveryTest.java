@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.Ended;
 import io.openwit.pipeline.NodeProcess;

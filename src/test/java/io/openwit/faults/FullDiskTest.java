@@ -3,9 +3,9 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.model.Signal;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadRun;
-import io.openwit.model.Signal;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.NodeProcess;

@@ -2,8 +2,8 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.disk.DiskFile;
-import io.openwit.disk.FileDisk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.guards.Effort;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadCounts;
-import io.openwit.load.LoadReport;
-import io.openwit.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.openwit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.BatchId;
 import io.openwit.guards.Effort;
-import io.openwit.model.BatchId;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Shape;

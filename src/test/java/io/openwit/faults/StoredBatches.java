@@ -1,14 +1,14 @@
 package io.openwit.faults;
 
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Resender;
-import io.openwit.handoff.TestBatches;
-import io.openwit.handoff.WholeAnswers;
-import io.openwit.handoff.flight.FlightResender;
-import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.WholeAnswers;
+import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.storage.RunningStorage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.openwit.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.demo.BrokerProcess;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadRun;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.pipeline.Account;
 import io.openwit.pipeline.Loads;
 import io.openwit.pipeline.NodeInJvm;

@@ -2,11 +2,11 @@ package io.openwit.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.columnar.read.SealedRowsTarget;
 import io.openwit.guards.Effort;
-import io.openwit.otlp.ProtobufTarget;
-import io.openwit.otlp.json.JsonTarget;
-import io.openwit.otlp.loglines.NdjsonTarget;
+import io.openwit.wire.columnar.read.SealedRowsTarget;
+import io.openwit.wire.otlp.ProtobufTarget;
+import io.openwit.wire.otlp.json.JsonTarget;
+import io.openwit.wire.otlp.loglines.NdjsonTarget;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;

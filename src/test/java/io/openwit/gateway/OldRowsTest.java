@@ -2,11 +2,11 @@ package io.openwit.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.GatewayFixture.Call;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,19 +4,19 @@ import static io.openwit.gateway.GatewayFixture.ACME;
 import static io.openwit.gateway.GatewayFixture.LONGEST_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.FakeNode.Offer;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Outcome.Refusal;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.Outcome.Unavailable;
-import io.openwit.model.TenantId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +71,7 @@ class OutcomeTest {
                 for (boolean worseFirst : new boolean[] {true, false}) {
                     PendingRequest request = new PendingRequest(new ExportRequest(
                             new Caller(ACME, "test", java.util.Set.of()),
-                            io.openwit.model.Signal.LOGS,
+                            io.openwit.base.model.Signal.LOGS,
                             Encoding.PROTOBUF,
                             body(),
                             null,

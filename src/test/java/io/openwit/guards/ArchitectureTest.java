@@ -37,20 +37,22 @@ class ArchitectureTest {
     /// Each library with the packages that may use it. A home includes its sub-packages.
     private static final Map<String, List<String>> HOMES = Map.ofEntries(
             Map.entry("org.apache.arrow",
-                    List.of("columnar", "flight", "handoff", "archive", "parquet", "storage", "admin.api")),
+                    List.of("wire.columnar", "wire.flight", "follower.handoff", "follower.archive", "storage",
+                            "admin.api")),
             Map.entry("io.grpc",
-                    List.of("tls", "connection", "network", "source.grpc", "bulk", "flight", "handoff", "storage",
-                            "load")),
-            Map.entry("com.google.protobuf", List.of("otlp", "bulk", "flight", "handoff.otlp.client", "load")),
-            Map.entry("org.apache.kafka", List.of("source.kafka", "load")),
-            Map.entry("com.fulcrumgenomics", List.of("gzip")),
-            Map.entry("io.scalecube", List.of("control.gossip")),
-            Map.entry("java.sql", List.of("metastore", "storage", "lake")),
-            Map.entry("org.apache.iceberg", List.of("lake")),
-            Map.entry("software.amazon", List.of("objects")),
+                    List.of("base.tls", "base.net", "door.grpc", "wire.bulk", "wire.flight", "follower.handoff",
+                            "storage")),
+            Map.entry("com.google.protobuf",
+                    List.of("wire.otlp", "wire.bulk", "wire.flight", "follower.handoff.otlp.client")),
+            Map.entry("org.apache.kafka", List.of("door.kafka")),
+            Map.entry("com.fulcrumgenomics", List.of("wire.gzip")),
+            Map.entry("io.scalecube", List.of("cluster.gossip")),
+            Map.entry("java.sql", List.of("base.postgres", "follower.metastore", "cluster.control", "storage")),
+            Map.entry("org.apache.iceberg", List.of("storage.lake")),
+            Map.entry("software.amazon", List.of("base.objects")),
             Map.entry("org.duckdb", List.of("storage.sql")),
-            Map.entry("org.apache.parquet", List.of("parquet")),
-            Map.entry("org.eclipse.jetty", List.of("tls", "admin")),
+            Map.entry("org.apache.parquet", List.of("storage.parquet")),
+            Map.entry("org.eclipse.jetty", List.of("base.tls", "admin")),
             Map.entry("org.snakeyaml", List.of("config")),
             Map.entry("picocli", List.of("cli")));
 
@@ -60,7 +62,7 @@ class ArchitectureTest {
     /// The methods and constructors that read a system clock or create threads, as [CompiledClass#members] names them.
     private static final Pattern CLOCK_OR_THREAD = Pattern.compile(String.join(
             "|",
-            "io\\.openwit\\.process\\.(SystemClocks|Loops)#<init>.*",
+            "io\\.openwit\\.base\\.process\\.(SystemClocks|Loops)#<init>.*",
             "java\\.lang\\.System#(currentTimeMillis|nanoTime)\\(.*",
             "java\\.time\\..*#(now|dateNow)\\((?!Ljava/time/Clock;).*",
             "java\\.time\\.(Clock|InstantSource)#(system|tick[A-Z]).*",
@@ -103,16 +105,16 @@ class ArchitectureTest {
 
     @Test
     void tableListsExactlyThePackagesOfTheCode() {
-        assertThat(MAY_USE.keySet()).containsExactlyInAnyOrderElementsOf(USES.keySet());
+        assertThat(MAY_USE.keySet()).hasSameElementsAs(usesAtDepth(1).keySet());
         assertThat(MAY_USE.values().stream().flatMap(List::stream).filter(name -> !name.equals(EVERYTHING)))
-                .isSubsetOf(USES.keySet());
+                .isSubsetOf(MAY_USE.keySet());
     }
 
     @Test
     void packageUsesOnlyThePackagesThatTheTableNames() {
         List<String> common = quotedIn(lineWith("Every package may use"));
         List<String> broken = new ArrayList<>();
-        USES.forEach((user, used) -> used.forEach((name, example) -> {
+        usesAtDepth(1).forEach((user, used) -> used.forEach((name, example) -> {
             if (!common.contains(name) && !mayUse(user, name) && !mayUse(user, EVERYTHING)) {
                 broken.add(example);
             }
@@ -121,10 +123,12 @@ class ArchitectureTest {
         assertThat(broken).isEmpty();
     }
 
-    @Test
-    void packagesHaveNoCycles() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, Integer.MAX_VALUE})
+    void packagesHaveNoCycles(int depth) {
+        Map<String, Map<String, String>> uses = usesAtDepth(depth);
         Set<String> acyclic = new TreeSet<>();
-        USES.keySet().forEach(name -> assertNoCycle(name, new ArrayList<>(), acyclic));
+        uses.keySet().forEach(name -> assertNoCycle(uses, name, new ArrayList<>(), acyclic));
     }
 
     @Test
@@ -206,19 +210,35 @@ class ArchitectureTest {
                 .toList();
     }
 
-    private static void assertNoCycle(String name, List<String> path, Set<String> acyclic) {
+    /// [#USES], with each package counted as a part of its parent at this depth.
+    private static Map<String, Map<String, String>> usesAtDepth(int depth) {
+        Map<String, Map<String, String>> uses = new TreeMap<>();
+        USES.forEach((user, used) -> {
+            Map<String, String> ofParent = uses.computeIfAbsent(atDepth(user, depth), _ -> new TreeMap<>());
+            used.forEach((name, example) -> ofParent.putIfAbsent(atDepth(name, depth), example));
+            ofParent.remove(atDepth(user, depth));
+        });
+        return uses;
+    }
+
+    private static String atDepth(String name, int depth) {
+        return String.join(".", Stream.of(name.split("\\.")).limit(depth).toList());
+    }
+
+    private static void assertNoCycle(
+            Map<String, Map<String, String>> uses, String name, List<String> path, Set<String> acyclic) {
         if (acyclic.contains(name)) {
             return;
         }
         assertThat(path).as("a cycle of packages leads back to " + name).doesNotContain(name);
         path.add(name);
-        USES.getOrDefault(name, Map.of()).keySet().forEach(used -> assertNoCycle(used, path, acyclic));
+        uses.getOrDefault(name, Map.of()).keySet().forEach(used -> assertNoCycle(uses, used, path, acyclic));
         path.removeLast();
         acyclic.add(name);
     }
 
     private static boolean mayUse(String user, String used) {
-        return MAY_USE.getOrDefault(user, List.of()).contains(used);
+        return MAY_USE.getOrDefault(atDepth(user, 1), List.of()).contains(used);
     }
 
     private static boolean isWithin(String name, Collection<String> packages) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.Main;
 import io.openwit.config.ConfigKeys;
-import io.openwit.source.EachDoorTest;
+import io.openwit.door.EachDoorTest;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -421,7 +421,7 @@ class TidyTest {
     }
 
     private static Set<String> metricNames() {
-        return new io.openwit.telemetry.Metrics()
+        return new io.openwit.base.telemetry.Metrics()
                 .registry.scrape().stream()
                         .map(MetricSnapshot::getMetadata)
                         .map(metadata -> metadata.getPrometheusName())

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.DataDirectory;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
-import io.openwit.process.CommandException;
-import io.openwit.process.DataDirectory;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.sun.net.httpserver.HttpServer;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.JvmFlags;
 import io.openwit.cli.Main;
 import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenSet;
 import io.openwit.guards.Effort;
-import io.openwit.process.ExitCode;
-import io.openwit.process.JvmFlags;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
 package io.openwit.pipeline;
 
-import io.openwit.load.LoadReport;
-import io.openwit.load.RowRange;
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.RowRange;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;

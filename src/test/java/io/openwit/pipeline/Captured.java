@@ -3,7 +3,7 @@ package io.openwit.pipeline;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 
-import io.openwit.process.ProcessLog;
+import io.openwit.base.process.ProcessLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;

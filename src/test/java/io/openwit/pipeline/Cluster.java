@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.demo.BrokerProcess;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.CutProxy;
 import io.openwit.pipeline.NodeProcess.How;
 import java.io.IOException;
 import java.net.InetAddress;

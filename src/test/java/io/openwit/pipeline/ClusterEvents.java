@@ -3,12 +3,12 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadCounts;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadOptions.Protocol;
-import io.openwit.load.LoadReport;
-import io.openwit.load.LoadRun;
 import io.openwit.storage.RunningStorage;
 import java.nio.file.Path;
 import java.time.Duration;

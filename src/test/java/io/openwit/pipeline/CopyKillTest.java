@@ -4,10 +4,10 @@ import static io.openwit.pipeline.CopiedNodes.assertSucceeded;
 import static io.openwit.pipeline.CopiedNodes.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadRun;
-import io.openwit.objects.ObjectUrl;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -11,10 +11,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.openwit.base.objects.SharedS3;
+import io.openwit.door.kafka.KafkaBroker;
+import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.CutProxy.Direction;
-import io.openwit.objects.SharedS3;
-import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

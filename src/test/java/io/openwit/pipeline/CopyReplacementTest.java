@@ -11,12 +11,12 @@ import static io.openwit.pipeline.CopiedNodes.soon;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.SharedS3;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.otlp.FakeBackend;
-import io.openwit.handoff.otlp.FakeBackend.Answer;
-import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.objects.ObjectUrl;
-import io.openwit.objects.SharedS3;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

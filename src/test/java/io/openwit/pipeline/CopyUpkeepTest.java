@@ -10,11 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.SharedS3;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
 import io.openwit.guards.Effort;
-import io.openwit.objects.ObjectUrl;
-import io.openwit.objects.SharedS3;
-import io.openwit.process.CommandException;
-import io.openwit.process.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.guards.Effort;
-import io.openwit.source.kafka.KafkaBroker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.demo.ShopTraffic;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.demo.ShopTraffic;
 import io.openwit.guards.Effort;
-import io.openwit.process.SystemClocks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

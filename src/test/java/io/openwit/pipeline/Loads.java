@@ -2,10 +2,10 @@ package io.openwit.pipeline;
 
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.load.LoadCounts;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadReport;
-import io.openwit.load.LoadRun;
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;

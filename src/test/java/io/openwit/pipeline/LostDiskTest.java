@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
 import io.openwit.guards.Effort;
-import io.openwit.metastore.SharedPostgres;
 import io.openwit.storage.files.StorageCrashTest;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.disk.FileDisk;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.guards.Effort;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;

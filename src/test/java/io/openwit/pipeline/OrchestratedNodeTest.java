@@ -3,9 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.CutProxy;
-import io.openwit.metastore.SharedPostgres;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

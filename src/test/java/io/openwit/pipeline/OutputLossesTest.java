@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.otlp.FakeBackend;
-import io.openwit.handoff.otlp.FakeBackend.Answer;
-import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

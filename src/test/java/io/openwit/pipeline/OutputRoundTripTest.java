@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.otlp.FakeBackend;
-import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.model.Signal;
-import io.openwit.otlp.CanonicalOtlp;
-import io.openwit.otlp.DrawnOtlp;
+import io.openwit.wire.otlp.CanonicalOtlp;
+import io.openwit.wire.otlp.DrawnOtlp;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

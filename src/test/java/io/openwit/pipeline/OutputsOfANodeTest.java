@@ -3,11 +3,11 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.follower.handoff.FakeStorage;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.FakeStorage;
-import io.openwit.handoff.otlp.FakeBackend;
-import io.openwit.handoff.otlp.FakeBackend.Answer;
-import io.openwit.handoff.otlp.OtlpEndpoint.Protocol;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;

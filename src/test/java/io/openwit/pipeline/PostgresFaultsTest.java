@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.openwit.base.postgres.EmbeddedPostgresServerTest;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.follower.metastore.BatchFinder;
+import io.openwit.follower.metastore.BatchInfo.State;
+import io.openwit.follower.metastore.BatchSearch;
 import io.openwit.guards.Effort;
-import io.openwit.metastore.BatchFinder;
-import io.openwit.metastore.BatchInfo.State;
-import io.openwit.metastore.BatchSearch;
-import io.openwit.metastore.EmbeddedPostgresServerTest;
-import io.openwit.metastore.MetadataDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

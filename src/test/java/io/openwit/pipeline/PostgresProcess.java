@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.metastore.EmbeddedPostgresServer;
-import io.openwit.metastore.PostgresTemplate;
+import io.openwit.base.postgres.EmbeddedPostgresServer;
+import io.openwit.base.postgres.PostgresTemplate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

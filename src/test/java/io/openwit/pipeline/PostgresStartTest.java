@@ -3,9 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.TestDatabase;
 import io.openwit.guards.Effort;
-import io.openwit.metastore.MetadataDatabase;
-import io.openwit.metastore.TestDatabase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

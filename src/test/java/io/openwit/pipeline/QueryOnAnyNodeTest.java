@@ -3,10 +3,10 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.base.tls.Authority;
 import io.openwit.guards.Effort;
-import io.openwit.metastore.SharedPostgres;
-import io.openwit.objects.ObjectUrl;
-import io.openwit.tls.Authority;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;

@@ -3,9 +3,9 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.cli.load.LoadOptions;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadOptions;
-import io.openwit.metastore.SharedPostgres;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
 import java.io.IOException;

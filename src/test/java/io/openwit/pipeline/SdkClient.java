@@ -17,7 +17,7 @@ import io.opentelemetry.sdk.logs.export.BatchLogRecordProcessor;
 import io.opentelemetry.sdk.logs.export.LogRecordExporter;
 import io.opentelemetry.sdk.logs.export.SimpleLogRecordProcessor;
 import io.opentelemetry.sdk.resources.Resource;
-import io.openwit.tls.TlsFiles;
+import io.openwit.base.tls.TlsFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;

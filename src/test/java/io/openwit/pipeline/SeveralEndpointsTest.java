@@ -3,12 +3,12 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.demo.BrokerProcess;
+import io.openwit.base.model.RoutingTable;
+import io.openwit.base.model.TenantId;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.follower.handoff.FakeStorage;
+import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.FakeStorage;
-import io.openwit.handoff.FakeStorage.Received;
-import io.openwit.model.RoutingTable;
-import io.openwit.model.TenantId;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;

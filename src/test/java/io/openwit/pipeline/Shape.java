@@ -1,7 +1,7 @@
 package io.openwit.pipeline;
 
-import io.openwit.metastore.PostgresTemplate;
-import io.openwit.metastore.SharedPostgres;
+import io.openwit.base.postgres.PostgresTemplate;
+import io.openwit.base.postgres.SharedPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

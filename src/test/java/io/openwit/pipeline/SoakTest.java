@@ -3,12 +3,12 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.follower.handoff.CutProxy;
+import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.CutProxy;
-import io.openwit.handoff.CutProxy.Direction;
-import io.openwit.load.LoadCounts;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadOptions.Protocol;
 import io.openwit.pipeline.Shape.Deployment;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,9 +2,9 @@ package io.openwit.pipeline;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.tls.ClientTls;
-import io.openwit.tls.TlsFiles;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -3,11 +3,11 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.model.Signal;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.ingest.IngestConfig;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadRun;
-import io.openwit.model.Signal;
+import io.openwit.wal.ingest.IngestConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,12 +3,12 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.load.LoadOptions;
-import io.openwit.load.LoadOptions.Protocol;
-import io.openwit.load.LoadRun;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
 import io.openwit.storage.RunningStorage;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
 import io.openwit.guards.Effort;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

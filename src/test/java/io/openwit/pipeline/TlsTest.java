@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.faults.Needs;
 import io.openwit.gateway.access.Token;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.SdkClient.Access;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
-import io.openwit.tls.ClientTls;
-import io.openwit.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

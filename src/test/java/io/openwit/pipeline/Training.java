@@ -1,10 +1,10 @@
 package io.openwit.pipeline;
 
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.ProcessLog;
 import io.openwit.cli.Main;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
-import io.openwit.process.ExitCode;
-import io.openwit.process.ProcessLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

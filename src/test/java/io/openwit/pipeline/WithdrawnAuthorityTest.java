@@ -2,11 +2,11 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.DoorClient;
 import io.openwit.guards.Effort;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
-import io.openwit.tls.ClientTls;
-import io.openwit.tls.DoorClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.CutProxy;
-import io.openwit.ingest.Fencing;
-import io.openwit.load.LoadOptions;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.wal.ingest.Fencing;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.openwit.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

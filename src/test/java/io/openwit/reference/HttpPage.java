@@ -3,11 +3,11 @@ package io.openwit.reference;
 import static io.openwit.reference.PageText.code;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.HttpPath;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
-import io.openwit.model.GrpcMethod;
-import io.openwit.model.HttpPath;
-import io.openwit.source.http.OtlpPath;
+import io.openwit.door.http.OtlpPath;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;

@@ -2,9 +2,9 @@ package io.openwit.reference;
 
 import static io.openwit.reference.PageText.code;
 
-import io.openwit.telemetry.RequestTrace;
-import io.openwit.telemetry.SpanAttribute;
-import io.openwit.telemetry.Stage;
+import io.openwit.base.telemetry.RequestTrace;
+import io.openwit.base.telemetry.SpanAttribute;
+import io.openwit.base.telemetry.Stage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -3,11 +3,11 @@ package io.openwit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.ingest.SteppedNode;
-import io.openwit.model.BatchId;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
+import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -1,16 +1,16 @@
 package io.openwit.simulation;
 
-import io.openwit.deadletter.BatchLetter;
-import io.openwit.deadletter.BatchLetters;
-import io.openwit.disk.Disk;
-import io.openwit.handoff.BatchDestinations;
-import io.openwit.handoff.Destination;
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.Redrive;
-import io.openwit.handoff.flight.SteppedHandoff;
-import io.openwit.model.BatchId;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.flight.SteppedHandoff;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,17 +2,17 @@ package io.openwit.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.columnar.Schemas;
-import io.openwit.deadletter.BatchLetter;
-import io.openwit.deadletter.BatchLetters;
-import io.openwit.disk.FileDisk;
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redrive;
-import io.openwit.handoff.Redrives;
-import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.Redrives;
+import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -2,14 +2,14 @@ package io.openwit.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.Columns;
-import io.openwit.columnar.EnvelopeColumns;
-import io.openwit.columnar.LogColumns;
-import io.openwit.columnar.OneMap;
-import io.openwit.columnar.OneRow;
-import io.openwit.columnar.Sealer;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.EnvelopeColumns;
+import io.openwit.wire.columnar.LogColumns;
+import io.openwit.wire.columnar.OneMap;
+import io.openwit.wire.columnar.OneRow;
+import io.openwit.wire.columnar.Sealer;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

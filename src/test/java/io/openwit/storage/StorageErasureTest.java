@@ -3,11 +3,11 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.erase.Erasures;
-import io.openwit.handoff.TestClocks;
-import io.openwit.model.BatchId;
-import io.openwit.model.Errands;
-import io.openwit.model.TenantId;
+import io.openwit.admin.erase.Erasures;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Errands;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.files.KnownBatches;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
-import io.openwit.handoff.FlightEndpoint;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.flight.EpochNotice;
-import io.openwit.model.NodeId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.flight.EpochNotice;
 import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.openwit.storage;
 
-import io.openwit.disk.FileDisk;
-import io.openwit.parquet.FileTimes;
-import io.openwit.parquet.ParquetFooter;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package io.openwit.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.columnar.Columns;
-import io.openwit.columnar.GivenRows;
-import io.openwit.columnar.Sealer;
-import io.openwit.model.Batch;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.GivenRows;
+import io.openwit.wire.columnar.Sealer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

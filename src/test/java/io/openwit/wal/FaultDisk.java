@@ -1,8 +1,8 @@
 package io.openwit.wal;
 
-import io.openwit.disk.DelegatingDisk;
-import io.openwit.disk.DiskFile;
-import io.openwit.disk.FileDisk;
+import io.openwit.base.disk.DelegatingDisk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.FileDisk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

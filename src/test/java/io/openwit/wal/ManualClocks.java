@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.model.Clocks;
+import io.openwit.base.model.Clocks;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Clocks that a test moves by hand.

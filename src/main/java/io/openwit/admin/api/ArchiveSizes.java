@@ -1,11 +1,11 @@
 package io.openwit.admin.api;
 
-import io.openwit.archive.ArchiveReader;
-import io.openwit.disk.FileDisk;
-import io.openwit.metastore.ArchiveExtent;
-import io.openwit.metastore.ArchiveTables;
-import io.openwit.model.NodeId;
-import io.openwit.output.OutputDirectory;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.NodeId;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.metastore.ArchiveExtent;
+import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.follower.output.OutputDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

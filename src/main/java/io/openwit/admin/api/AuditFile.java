@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

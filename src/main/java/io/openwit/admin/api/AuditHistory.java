@@ -2,7 +2,7 @@ package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.telemetry.Audit;
+import io.openwit.base.telemetry.Audit;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -2,11 +2,11 @@ package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminApi.BatchPage;
-import io.openwit.metastore.BatchFinder;
-import io.openwit.metastore.BatchInfo;
-import io.openwit.metastore.BatchSearch;
-import io.openwit.model.BatchId;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.metastore.BatchFinder;
+import io.openwit.follower.metastore.BatchInfo;
+import io.openwit.follower.metastore.BatchSearch;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.ConsolePage;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.Usage;
-import io.openwit.storage.lake.move.ImportProgress;
-import io.openwit.storage.lake.move.LakeImport;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.storage.publish.move.ImportProgress;
+import io.openwit.storage.publish.move.LakeImport;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;

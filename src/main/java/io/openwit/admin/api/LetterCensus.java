@@ -1,10 +1,10 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.deadletter.InputLetter;
-import io.openwit.deadletter.InputLetters;
-import io.openwit.deadletter.InputLetters.Kept;
-import io.openwit.deadletter.InputLetters.Stamp;
+import io.openwit.base.deadletter.InputLetter;
+import io.openwit.base.deadletter.InputLetters;
+import io.openwit.base.deadletter.InputLetters.Kept;
+import io.openwit.base.deadletter.InputLetters.Stamp;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,16 +2,16 @@ package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.read.RowOpener;
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.deadletter.BatchLetter;
-import io.openwit.deadletter.BatchLetters;
-import io.openwit.handoff.Redrive;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.otlp.wire.ByteSink;
-import io.openwit.otlp.wire.MalformedRequestException;
-import io.openwit.otlp.write.OtlpWriter;
-import io.openwit.otlp.write.RowJson;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.write.OtlpWriter;
+import io.openwit.wire.otlp.write.RowJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;

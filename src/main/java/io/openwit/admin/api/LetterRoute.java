@@ -1,8 +1,8 @@
 package io.openwit.admin.api;
 
-import io.openwit.deadletter.BatchLetter;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.otlp.OtlpResender;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.otlp.OtlpResender;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -1,15 +1,15 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi.Redriven;
-import io.openwit.deadletter.BatchLetter;
-import io.openwit.deadletter.BatchLetters;
-import io.openwit.handoff.HandoffConfig;
-import io.openwit.handoff.Redrive;
-import io.openwit.handoff.Resender;
-import io.openwit.handoff.flight.FlightResender;
-import io.openwit.handoff.flight.TimedRedrive;
-import io.openwit.handoff.otlp.OtlpResender;
-import io.openwit.model.Clocks;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.model.Clocks;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.flight.TimedRedrive;
+import io.openwit.follower.handoff.otlp.OtlpResender;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.openwit.admin.api;
 
-import io.openwit.lake.repair.LakeRepair;
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.lake.repair.LakeRepair;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

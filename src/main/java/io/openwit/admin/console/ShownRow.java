@@ -2,11 +2,11 @@ package io.openwit.admin.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.read.OpenedColumn;
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.model.BatchId;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.openwit.cli.terminal;
 
-import io.openwit.disk.DelegatingDisk;
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.Clocks;
+import io.openwit.base.disk.DelegatingDisk;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Clocks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

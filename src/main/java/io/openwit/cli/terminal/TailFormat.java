@@ -1,7 +1,7 @@
 package io.openwit.cli.terminal;
 
 import io.openwit.admin.JsonWriter;
-import io.openwit.process.TerminalText;
+import io.openwit.base.process.TerminalText;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

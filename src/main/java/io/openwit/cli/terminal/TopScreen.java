@@ -6,10 +6,10 @@ import static io.openwit.admin.console.flow.Quantities.count;
 import static io.openwit.admin.console.flow.Quantities.duration;
 import static io.openwit.admin.console.flow.Quantities.percent;
 
-import io.openwit.admin.client.AdminClient;
 import io.openwit.admin.console.flow.FlowWatch;
-import io.openwit.process.CommandException;
-import io.openwit.process.TerminalText;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.TerminalText;
+import io.openwit.cli.client.AdminClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;

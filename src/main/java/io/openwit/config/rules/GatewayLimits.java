@@ -1,13 +1,13 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.model.RetentionDays;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigKeys.OnExcess;
 import io.openwit.config.Role;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.access.AccessHeaders;
-import io.openwit.model.RetentionDays;
-import io.openwit.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.time.Duration;
 
 /// Derives the limits of the gateway and of its doors from the configuration.

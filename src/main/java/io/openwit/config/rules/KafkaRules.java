@@ -1,11 +1,11 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.source.kafka.PayloadFormat;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.door.kafka.PayloadFormat;
+import io.openwit.door.kafka.TopicRule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,7 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.objects.BucketConfig;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKey;
@@ -8,9 +10,7 @@ import io.openwit.config.ConfigReader;
 import io.openwit.config.HostPort;
 import io.openwit.config.Overrides;
 import io.openwit.config.Role;
-import io.openwit.lake.LakeConfig;
-import io.openwit.objects.BucketConfig;
-import io.openwit.objects.ObjectUrl;
+import io.openwit.storage.lake.LakeConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

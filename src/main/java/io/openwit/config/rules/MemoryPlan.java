@@ -1,12 +1,12 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.process.CommandException;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.Role;
-import io.openwit.ingest.DedupWindow;
-import io.openwit.ingest.IngestConfig;
-import io.openwit.process.CommandException;
-import io.openwit.source.grpc.OtlpGrpcServer;
+import io.openwit.door.grpc.OtlpGrpcServer;
+import io.openwit.wal.ingest.DedupWindow;
+import io.openwit.wal.ingest.IngestConfig;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;

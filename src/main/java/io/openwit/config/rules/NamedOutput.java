@@ -6,7 +6,7 @@ import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.OutputEntry;
 import io.openwit.config.Overrides;
-import io.openwit.output.OutputConfig;
+import io.openwit.follower.output.OutputConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

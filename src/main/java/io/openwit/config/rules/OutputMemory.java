@@ -3,7 +3,7 @@ package io.openwit.config.rules;
 import io.openwit.config.Config;
 import io.openwit.config.OutputEntry;
 import io.openwit.config.OutputKeys;
-import io.openwit.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import java.util.List;
 
 /// The part of the heap that the outputs of a node need when all their backends are slow.

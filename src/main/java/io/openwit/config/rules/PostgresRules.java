@@ -5,10 +5,10 @@ import static io.openwit.config.ConfigKeys.POSTGRES;
 import static io.openwit.config.ConfigKeys.POSTGRES_EMBEDDED;
 import static io.openwit.config.ConfigKeys.POSTGRES_PASSWORD_FILE;
 
+import io.openwit.base.postgres.address.AddressException;
+import io.openwit.base.postgres.address.PostgresAddress;
 import io.openwit.config.Config;
 import io.openwit.config.Role;
-import io.openwit.metastore.address.AddressException;
-import io.openwit.metastore.address.PostgresAddress;
 import java.util.List;
 import java.util.Optional;
 

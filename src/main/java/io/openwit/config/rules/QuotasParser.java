@@ -1,5 +1,6 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.model.TenantId;
 import io.openwit.config.ValueType;
 import io.openwit.config.YamlForm;
 import io.openwit.config.YamlValue;
@@ -8,7 +9,6 @@ import io.openwit.config.YamlValue.Field;
 import io.openwit.config.YamlValue.Fields;
 import io.openwit.config.YamlValue.Text;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.TenantId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,15 +2,15 @@ package io.openwit.config.rules;
 
 import static io.openwit.config.OutputKeys.OTLP_HEADERS_FILE;
 
+import io.openwit.base.model.Clocks;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.Config;
 import io.openwit.config.OutputEntry;
 import io.openwit.config.OutputHeaders;
-import io.openwit.handoff.otlp.OtlpEndpoint;
-import io.openwit.model.Clocks;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.reload.ReloadedFiles;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,9 +5,9 @@ import static io.openwit.config.ConfigKeys.STORAGE_RETENTION_DAYS;
 import static io.openwit.config.ConfigKeys.STORAGE_TENANT_DAYS;
 import static io.openwit.config.ConfigKeys.STORAGE_TENANT_MAX_BYTES;
 
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
 import io.openwit.config.Config;
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -15,7 +15,7 @@ import io.openwit.config.ConfigKeys.OnConflict;
 import io.openwit.config.RenameRules;
 import io.openwit.gateway.rules.RuleBook;
 import io.openwit.gateway.rules.StableNames;
-import io.openwit.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Normalisation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKeys;
-import io.openwit.handoff.HandoffConfig.Acknowledge;
-import io.openwit.handoff.HandoffConfig.Compression;
-import io.openwit.tls.TlsFiles;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.HandoffConfig.Compression;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

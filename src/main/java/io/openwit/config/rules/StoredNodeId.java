@@ -2,8 +2,8 @@ package io.openwit.config.rules;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.disk.FileDisk;
-import io.openwit.model.NodeId;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.NodeId;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;

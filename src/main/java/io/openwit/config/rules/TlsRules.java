@@ -1,11 +1,11 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.Role;
 import io.openwit.config.TlsKeys;
-import io.openwit.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,5 +1,8 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.reload.MistakenFileException;
 import io.openwit.config.YamlForm;
 import io.openwit.config.YamlValue;
 import io.openwit.config.YamlValue.Empty;
@@ -9,9 +12,6 @@ import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenFile;
 import io.openwit.gateway.access.TokenSet;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.reload.MistakenFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

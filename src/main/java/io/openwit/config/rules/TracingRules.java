@@ -5,12 +5,12 @@ import static io.openwit.config.ConfigKeys.TRACING_ENDPOINT;
 import static io.openwit.config.ConfigKeys.TRACING_TOKEN_FILE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigKey;
-import io.openwit.handoff.otlp.HeaderForm;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.reload.ReloadedFiles;
-import io.openwit.tls.TlsFiles;
+import io.openwit.follower.handoff.otlp.HeaderForm;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.openwit.gateway.access;
 
-import io.openwit.model.Outcome;
+import io.openwit.base.model.Outcome;
 
 /// The result of authenticating a request by its headers.
 public sealed interface Authentication {

@@ -1,11 +1,11 @@
 package io.openwit.gateway.access;
 
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.access.Authentication.Known;
 import io.openwit.gateway.access.Authentication.Refused;
-import io.openwit.model.Outcome.Refusal;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

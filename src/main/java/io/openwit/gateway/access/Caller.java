@@ -1,7 +1,7 @@
 package io.openwit.gateway.access;
 
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import java.util.Set;
 
 /// An authenticated client. It is known before the request's body is read.

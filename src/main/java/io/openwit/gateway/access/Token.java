@@ -2,8 +2,8 @@ package io.openwit.gateway.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;

@@ -2,15 +2,15 @@ package io.openwit.gateway.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.Clocks;
-import io.openwit.model.Signal;
-import io.openwit.model.Stepper;
-import io.openwit.model.TenantId;
-import io.openwit.reload.MistakenFileException;
-import io.openwit.reload.ReloadedFiles;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.openwit.gateway.access;
 
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.TenantId;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;

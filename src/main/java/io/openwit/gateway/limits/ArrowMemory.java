@@ -1,7 +1,7 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.columnar.foreign.ForeignRows;
-import io.openwit.otlp.wire.NoRoomException;
+import io.openwit.wire.columnar.foreign.ForeignRows;
+import io.openwit.wire.otlp.wire.NoRoomException;
 
 /// Takes permits for the rows of an Arrow request while they are being translated. Owned by one worker.
 public final class ArrowMemory implements ForeignRows.Memory {

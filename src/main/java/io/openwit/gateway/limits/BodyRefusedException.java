@@ -1,6 +1,6 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.model.Outcome;
+import io.openwit.base.model.Outcome;
 
 /// There is no room for a request body or for more of it. The door answers with [#outcome] and stops reading.
 public final class BodyRefusedException extends Exception {

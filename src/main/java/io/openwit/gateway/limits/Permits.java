@@ -1,10 +1,10 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.fairness.FairShares;
-import io.openwit.model.Clocks;
-import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.fairness.FairShares;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,7 +1,7 @@
 package io.openwit.gateway.limits;
 
+import io.openwit.base.model.Clocks;
 import io.openwit.gateway.limits.Quotas.Kind;
-import io.openwit.model.Clocks;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,6 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.ByteSink;
 import org.jspecify.annotations.Nullable;
 
 /// Lends pooled arrays for requests that are converted to protobuf, and takes permits for them as for request bodies.

@@ -1,10 +1,10 @@
 package io.openwit.gateway.rules;
 
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.rules.Normalisation;
-import io.openwit.otlp.rules.RowRules;
-import io.openwit.otlp.rules.TenantSchema;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.TenantSchema;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.openwit.gateway.rules;
 
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.otlp.rules.SeenKey;
-import io.openwit.otlp.rules.SeenKeys;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.otlp.rules.SeenKey;
+import io.openwit.wire.otlp.rules.SeenKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,6 @@
 package io.openwit.storage.config;
 
-import io.openwit.tls.ServerTls;
+import io.openwit.base.tls.ServerTls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

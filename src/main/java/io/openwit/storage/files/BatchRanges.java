@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.model.BatchId;
-import io.openwit.model.NodeId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package io.openwit.storage.files;
 
-import io.openwit.fairness.FairShares;
-import io.openwit.model.Clocks;
-import io.openwit.model.TenantId;
-import io.openwit.model.Wakeup;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.fairness.FairShares;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Metrics;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
 
 /// Why retention drops a day.
 public enum DropReason {

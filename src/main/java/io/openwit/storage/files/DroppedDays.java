@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.config.RetentionConfig;
 import java.time.LocalDate;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.CheckedText;
-import io.openwit.disk.DamagedFileException;
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.Clocks;
-import io.openwit.parquet.FileChecksums;
-import io.openwit.parquet.PageCheck;
-import io.openwit.parquet.ParquetFooter;
+import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Clocks;
+import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.parquet.PageCheck;
+import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

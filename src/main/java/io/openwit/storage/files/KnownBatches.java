@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
 import io.openwit.storage.files.BatchRanges.Run;
 import java.io.IOException;
 import java.time.LocalDate;

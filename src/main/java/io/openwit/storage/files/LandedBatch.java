@@ -1,10 +1,10 @@
 package io.openwit.storage.files;
 
-import io.openwit.flight.BatchMetadata;
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.flight.BatchMetadata;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

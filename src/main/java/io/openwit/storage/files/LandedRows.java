@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.DamagedFileException;
-import io.openwit.disk.DiskFile;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,10 +2,10 @@ package io.openwit.storage.files;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.flight.BatchMetadata;
-import io.openwit.model.MalformedBatchException;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.DamagedFileException;
-import io.openwit.model.Signal;
-import io.openwit.parquet.FileTimes;
-import io.openwit.parquet.ParquetFooter;
-import io.openwit.parquet.ParquetSchema;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.DamagedFileException;
-import io.openwit.model.BatchId;
-import io.openwit.parquet.ParquetFooter;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.BatchRanges.Range;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

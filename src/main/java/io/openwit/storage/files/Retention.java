@@ -1,12 +1,12 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.CheckedText;
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskError;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.Clocks;
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
+import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskError;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.config.RetentionConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.Attempts;
-import io.openwit.disk.Attempts.Advice;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.disk.Attempts;
+import io.openwit.base.disk.Attempts.Advice;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
 import java.io.Closeable;
 import java.io.IOException;
 

@@ -1,10 +1,10 @@
 package io.openwit.storage.files;
 
-import io.openwit.disk.Attempts;
-import io.openwit.disk.Disk;
-import io.openwit.model.Clocks;
+import io.openwit.base.disk.Attempts;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
-import io.openwit.telemetry.Telemetry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

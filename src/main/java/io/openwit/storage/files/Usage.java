@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import java.time.LocalDate;
 import java.util.Collection;
 import java.util.HashMap;

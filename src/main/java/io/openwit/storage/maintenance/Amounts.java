@@ -1,7 +1,7 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.Alarms;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarms;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.Store;

@@ -1,12 +1,8 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.Signal;
-import io.openwit.parquet.MergeChoice;
-import io.openwit.parquet.ParquetFooter;
-import io.openwit.parquet.ParquetMerge;
-import io.openwit.parquet.ParquetSchema;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.files.BatchRanges;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
@@ -14,8 +10,11 @@ import io.openwit.storage.files.Drafts;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.ParquetFiles;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetMerge;
+import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.openwit.storage.maintenance;
 
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

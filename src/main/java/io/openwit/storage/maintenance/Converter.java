@@ -2,10 +2,12 @@ package io.openwit.storage.maintenance;
 
 import static java.util.stream.Collectors.toSet;
 
-import io.openwit.disk.Attempts.Advice;
-import io.openwit.disk.Disk;
-import io.openwit.disk.DiskFile;
-import io.openwit.model.Stepper;
+import io.openwit.base.disk.Attempts.Advice;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.Gap;
 import io.openwit.storage.files.LandedBatch;
@@ -15,8 +17,6 @@ import io.openwit.storage.files.Layout;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.LoopTimes.State;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -1,13 +1,13 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.Retention;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.Usage;
-import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;

@@ -1,12 +1,12 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.disk.Attempts.Advice;
-import io.openwit.parquet.ParquetSchema;
+import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedRows;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

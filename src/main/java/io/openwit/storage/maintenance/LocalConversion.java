@@ -1,7 +1,7 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.disk.Disk;
-import io.openwit.parquet.ParquetSchema;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.BatchFilter;
 import io.openwit.storage.files.BatchRanges;
@@ -13,7 +13,7 @@ import io.openwit.storage.files.Layout;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.RiskyWork;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
+import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.disk.Disk;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.Usage;
-import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

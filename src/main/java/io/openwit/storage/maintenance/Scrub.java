@@ -1,9 +1,9 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.disk.Attempts.Advice;
-import io.openwit.disk.CheckedText;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.disk.Attempts.Advice;
+import io.openwit.base.disk.CheckedText;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;

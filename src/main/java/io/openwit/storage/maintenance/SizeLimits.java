@@ -1,14 +1,14 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.SizeCut;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.Usage;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.HashMap;

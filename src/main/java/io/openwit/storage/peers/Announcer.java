@@ -1,13 +1,13 @@
 package io.openwit.storage.peers;
 
-import io.openwit.lake.Lake;
-import io.openwit.lake.ledger.PeerTable;
-import io.openwit.lake.ledger.PeerTable.Peer;
-import io.openwit.model.NodeId;
-import io.openwit.model.Stepper;
-import io.openwit.model.Wakeup;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.ledger.PeerTable;
+import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;

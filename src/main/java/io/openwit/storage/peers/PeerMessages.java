@@ -2,10 +2,10 @@ package io.openwit.storage.peers;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.sql.LandedPart.Named;
 import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.NeededTimes.Period;

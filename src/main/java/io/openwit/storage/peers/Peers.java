@@ -1,14 +1,14 @@
 package io.openwit.storage.peers;
 
-import io.openwit.lake.Lake;
-import io.openwit.lake.ledger.PeerTable.Peer;
-import io.openwit.lake.scan.LakeScan;
-import io.openwit.model.BatchId;
-import io.openwit.model.NodeId;
-import io.openwit.model.Signal;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.ledger.PeerTable.Peer;
+import io.openwit.storage.lake.scan.LakeScan;
 import io.openwit.storage.peers.PeerMessages.Ticket;
 import io.openwit.storage.sql.LandedPart.Named;
 import io.openwit.storage.sql.NeededTimes;

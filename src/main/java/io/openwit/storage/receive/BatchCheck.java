@@ -2,13 +2,13 @@ package io.openwit.storage.receive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.columnar.read.BatchOpener;
-import io.openwit.columnar.read.IpcCheck;
-import io.openwit.columnar.read.SealedColumns;
-import io.openwit.columnar.read.SealedMessages;
-import io.openwit.flight.BatchMetadata;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.parquet.ExpandedSize;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.storage.parquet.ExpandedSize;
+import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -24,7 +24,7 @@ import org.apache.arrow.vector.ipc.ArrowReader;
 /// Decompresses and validates a batch before storage acknowledges it. An acknowledged batch must always be readable
 /// later, so every offset and index is checked here. Thread-safe.
 ///
-/// Batches that the gateway of this process has sealed need no check, see [io.openwit.flight.WholeBatch].
+/// Batches that the gateway of this process has sealed need no check, see [io.openwit.wire.flight.WholeBatch].
 public final class BatchCheck {
     /// Limits how many batches are decompressed at the same time. A large batch is decompressed alone.
     private static final int MAX_OPEN = 4;

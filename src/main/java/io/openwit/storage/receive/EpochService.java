@@ -6,8 +6,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.openwit.flight.OtherEndpoints;
-import io.openwit.flight.SenderEpoch;
+import io.openwit.wire.flight.OtherEndpoints;
+import io.openwit.wire.flight.SenderEpoch;
 import java.util.List;
 import java.util.function.BiPredicate;
 

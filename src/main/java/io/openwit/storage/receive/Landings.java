@@ -1,12 +1,12 @@
 package io.openwit.storage.receive;
 
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandingFile;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Metrics;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package io.openwit.storage.receive;
 
-import io.openwit.model.BatchId;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.BatchRanges.Run;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.Retention;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
-import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -1,13 +1,13 @@
 package io.openwit.storage.receive;
 
-import io.openwit.columnar.Schemas;
-import io.openwit.columnar.bytes.Bytes;
-import io.openwit.columnar.bytes.LittleEndian;
-import io.openwit.columnar.read.SealedColumns;
-import io.openwit.flight.BatchMetadata;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.model.Signal;
-import io.openwit.parquet.RowTime;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.parquet.RowTime;
+import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.flight.BatchMetadata;
 import java.nio.ByteBuffer;
 import org.apache.arrow.vector.types.pojo.Field;
 

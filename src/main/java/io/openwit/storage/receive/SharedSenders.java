@@ -1,8 +1,8 @@
 package io.openwit.storage.receive;
 
-import io.openwit.disk.CheckedText;
-import io.openwit.model.Clocks;
-import io.openwit.model.NodeId;
+import io.openwit.base.disk.CheckedText;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.NodeId;
 import io.openwit.storage.files.Layout;
 import io.openwit.storage.files.StorageQuarantine;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.openwit.storage.receive;
 
-import io.openwit.model.MalformedBatchException;
+import io.openwit.base.model.MalformedBatchException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashMap;

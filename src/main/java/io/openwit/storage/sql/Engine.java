@@ -2,14 +2,14 @@ package io.openwit.storage.sql;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.disk.FileDisk;
-import io.openwit.model.Signal;
-import io.openwit.natives.UnpackedLibraries;
-import io.openwit.parquet.FileTimes;
-import io.openwit.parquet.ParquetSchema;
-import io.openwit.parquet.ParquetWriter;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.Signal;
+import io.openwit.base.natives.UnpackedLibraries;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.ParquetSchema;
+import io.openwit.storage.parquet.ParquetWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

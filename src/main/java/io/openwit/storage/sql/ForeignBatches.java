@@ -1,9 +1,9 @@
 package io.openwit.storage.sql;
 
-import io.openwit.lake.repair.BatchColumn;
-import io.openwit.model.BatchId;
+import io.openwit.base.model.BatchId;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.lake.repair.BatchColumn;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

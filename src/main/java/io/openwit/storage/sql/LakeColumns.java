@@ -1,8 +1,8 @@
 package io.openwit.storage.sql;
 
-import io.openwit.columnar.Schemas;
-import io.openwit.model.Signal;
-import io.openwit.parquet.TableColumn;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.parquet.TableColumn;
+import io.openwit.wire.columnar.Schemas;
 import java.util.stream.Collectors;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;

@@ -1,13 +1,13 @@
 package io.openwit.storage.sql;
 
-import io.openwit.lake.Lake;
-import io.openwit.lake.scan.LakeCache;
-import io.openwit.lake.scan.LakeScan;
-import io.openwit.lake.scan.ScanFile;
-import io.openwit.model.Signal;
-import io.openwit.objects.ObjectUrl;
+import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.scan.LakeCache;
+import io.openwit.storage.lake.scan.LakeScan;
+import io.openwit.storage.lake.scan.ScanFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.openwit.storage.sql;
 
-import io.openwit.model.BatchId;
-import io.openwit.model.Origin;
-import io.openwit.model.Signal;
-import io.openwit.parquet.FileTimes;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.parquet.FileTimes;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;

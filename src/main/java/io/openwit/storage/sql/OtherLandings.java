@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.openwit.storage.sql;
 
-import io.openwit.model.Signal;
-import io.openwit.parquet.FileTimes;
-import io.openwit.parquet.FileTimes.Range;
-import io.openwit.parquet.TableColumn;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.FileTimes.Range;
+import io.openwit.storage.parquet.TableColumn;
 import io.openwit.storage.sql.NeededTimes.Period;
 import java.nio.file.Path;
 import java.util.ArrayList;

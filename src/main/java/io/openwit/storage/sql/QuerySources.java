@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import java.util.Optional;
 
 /// The files that one query reads. They have each row once that was acknowledged before, and are kept until this is

@@ -6,14 +6,14 @@ import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toSet;
 
 import io.opentelemetry.sdk.metrics.View;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.parquet.FileTimes;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Alarm;
+import io.openwit.storage.parquet.FileTimes;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;

@@ -2,7 +2,7 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.sql.SqlScope.Table;
 import io.openwit.storage.sql.SqlTree.Node;

@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.SqlTree.Node;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -2,8 +2,8 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.columnar.Schemas;
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.Schemas;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

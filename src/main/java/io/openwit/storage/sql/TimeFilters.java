@@ -2,10 +2,10 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.columnar.Schemas;
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.NeededTimes.Period;
 import io.openwit.storage.sql.SqlTree.Node;
+import io.openwit.wire.columnar.Schemas;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;

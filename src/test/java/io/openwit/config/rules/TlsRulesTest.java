@@ -10,12 +10,12 @@ import static io.openwit.config.ConfigKeys.STORAGE_TLS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.openwit.base.tls.Authority;
+import io.openwit.base.tls.Authority.Signed;
+import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.TlsKeys;
-import io.openwit.tls.Authority;
-import io.openwit.tls.Authority.Signed;
-import io.openwit.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -3,12 +3,12 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.reload.MistakenFileException;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenSet;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
-import io.openwit.reload.MistakenFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -1,17 +1,17 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.model.TenantId;
 import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.control.Routing.Fitness;
 import io.openwit.config.HostPort;
-import io.openwit.control.Routing;
-import io.openwit.control.Routing.Fitness;
-import io.openwit.model.Batch;
-import io.openwit.model.BatchHeader;
-import io.openwit.model.BatchId;
-import io.openwit.model.ClusterView;
-import io.openwit.model.ClusterView.Sighting;
-import io.openwit.model.NodeId;
-import io.openwit.model.RoutingPlan;
-import io.openwit.model.TenantId;
 import io.openwit.simulation.cluster.History.Sending;
 import java.util.HashMap;
 import java.util.Map;

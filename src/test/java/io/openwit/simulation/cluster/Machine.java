@@ -1,16 +1,16 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.model.NodeId;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
+import io.openwit.cluster.control.Routing;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.ConfigKeys;
 import io.openwit.config.HostPort;
 import io.openwit.config.Role;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.control.Routing;
-import io.openwit.model.NodeId;
 import io.openwit.simulation.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,5 +1,8 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.Stepper;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.StandaloneRoutes;
 import io.openwit.gateway.Encoding;
@@ -13,11 +16,8 @@ import io.openwit.gateway.access.AccessHeaders;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.model.ClusterView;
-import io.openwit.model.Signal;
-import io.openwit.model.Stepper;
-import io.openwit.otlp.rules.ReaderLimits;
-import io.openwit.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Map;

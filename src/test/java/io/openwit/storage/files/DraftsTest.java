@@ -3,10 +3,10 @@ package io.openwit.storage.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.disk.DelegatingDisk;
-import io.openwit.disk.DiskFile;
-import io.openwit.disk.FileDisk;
-import io.openwit.disk.Volume;
+import io.openwit.base.disk.DelegatingDisk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

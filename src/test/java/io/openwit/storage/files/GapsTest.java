@@ -3,7 +3,8 @@ package io.openwit.storage.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.handoff.TestClocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.RunningStorage;
@@ -13,7 +14,6 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.maintenance.Compaction;
-import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

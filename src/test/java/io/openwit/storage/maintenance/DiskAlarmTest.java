@@ -3,12 +3,12 @@ package io.openwit.storage.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.handoff.TestClocks;
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,11 +4,11 @@ import static io.openwit.storage.StorageNodeTest.id;
 import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
-import io.openwit.handoff.TestClocks;
-import io.openwit.model.Signal;
-import io.openwit.model.Stepper;
-import io.openwit.model.TenantId;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

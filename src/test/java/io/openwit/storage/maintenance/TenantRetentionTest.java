@@ -2,11 +2,12 @@ package io.openwit.storage.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.gateway.FakeClocks;
-import io.openwit.handoff.TestClocks;
-import io.openwit.model.BatchId;
-import io.openwit.model.RetentionDays;
-import io.openwit.model.TenantId;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
@@ -22,7 +23,6 @@ import io.openwit.storage.receive.Lander;
 import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.Snapshot;
 import io.openwit.storage.sql.Visible;
-import io.openwit.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
-import io.openwit.columnar.read.SealedMessages;
-import io.openwit.flight.BatchMetadata;
-import io.openwit.model.MalformedBatchException;
-import io.openwit.model.Signal;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
+import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.flight.BatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;

@@ -5,13 +5,13 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
-import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package io.openwit.storage.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.disk.FileDisk;
-import io.openwit.handoff.TestClocks;
-import io.openwit.model.NodeId;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.openwit.storage.receive;
 
 import io.grpc.ServerCallHandler;
-import io.openwit.flight.PutMessage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.Store;
+import io.openwit.wire.flight.PutMessage;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.arrow.memory.RootAllocator;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.disk.FileDisk;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.files.Store;
-import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.openwit.storage.sql;
 
-import static io.openwit.otlp.OtlpRequests.entry;
-import static io.openwit.otlp.OtlpRequests.text;
+import static io.openwit.wire.otlp.OtlpRequests.entry;
+import static io.openwit.wire.otlp.OtlpRequests.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.logs.v1.LogRecord;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredIncident;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.openwit.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.model.Signal;
+import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.NeededTimes.Period;
 import java.sql.DriverManager;
 import java.sql.SQLException;

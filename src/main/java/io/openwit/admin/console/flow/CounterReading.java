@@ -1,7 +1,7 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.telemetry.Balance;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.telemetry.Balance;
+import io.openwit.base.telemetry.Metrics;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;

@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
-import io.openwit.telemetry.Balance;
+import io.openwit.base.telemetry.Balance;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.model.MemberState;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Balance;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Balance;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -2,10 +2,10 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
-import io.openwit.model.Clocks;
-import io.openwit.model.MemberState;
-import io.openwit.model.Stepper;
-import io.openwit.telemetry.Telemetry;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.handoff.Destination;
-import io.openwit.output.OutputDirectory;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.output.OutputDirectory;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import io.openwit.admin.ConsolePage;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
 import io.openwit.admin.console.flow.FlowWatch.Sample;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.telemetry.Balance;
+import io.openwit.base.telemetry.Balance;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalDouble;

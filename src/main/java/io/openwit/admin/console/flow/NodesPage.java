@@ -3,8 +3,8 @@ package io.openwit.admin.console.flow;
 import static io.openwit.admin.console.flow.JsonFields.object;
 
 import io.openwit.admin.ConsolePage;
-import io.openwit.metastore.NodeBacklogs.NodeBacklog;
-import io.openwit.model.Clocks;
+import io.openwit.base.model.Clocks;
+import io.openwit.follower.metastore.NodeBacklogs.NodeBacklog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

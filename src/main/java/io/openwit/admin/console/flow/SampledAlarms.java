@@ -1,9 +1,9 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.model.Clocks;
-import io.openwit.telemetry.Alarm;
-import io.openwit.telemetry.Alarms;
-import io.openwit.telemetry.ThrottleAlarm;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.base.telemetry.ThrottleAlarm;
 import java.util.concurrent.TimeUnit;
 
 /// Raises the alarms that need a look once a second, and whose parts have no thread for that. Owned by the thread of

@@ -6,8 +6,8 @@ import static io.openwit.admin.console.flow.Quantities.percent;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowVerdict.Grade;
-import io.openwit.model.MemberState;
-import io.openwit.telemetry.Metrics;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Metrics;
 import java.util.Map;
 import java.util.Optional;
 

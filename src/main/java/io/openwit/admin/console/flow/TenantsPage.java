@@ -4,9 +4,9 @@ import static io.openwit.admin.console.flow.JsonFields.object;
 
 import io.openwit.admin.ConsolePage;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.model.TenantId;
-import io.openwit.telemetry.Metrics;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

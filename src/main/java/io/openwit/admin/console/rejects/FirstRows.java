@@ -2,12 +2,12 @@ package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.api.LetterContent;
 import io.openwit.admin.console.ShownRow;
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.model.Outcome;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Outcome.Rejected;
-import io.openwit.model.Outcome.Throttled;
-import io.openwit.model.Outcome.Unavailable;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

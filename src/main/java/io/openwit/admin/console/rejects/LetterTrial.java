@@ -1,14 +1,14 @@
 package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.api.LetterContent;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.config.Config;
 import io.openwit.config.ConfigException;
 import io.openwit.config.RuleDraft;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.DryRun;
-import io.openwit.model.Outcome.Accepted;
-import io.openwit.model.Outcome.Rejected;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

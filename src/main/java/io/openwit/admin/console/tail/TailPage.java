@@ -2,8 +2,8 @@ package io.openwit.admin.console.tail;
 
 import io.openwit.admin.ConsolePage;
 import io.openwit.admin.console.tail.TailCursors.Place;
-import io.openwit.model.Clocks;
-import io.openwit.model.FingerprintKey;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FingerprintKey;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalLook;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.openwit.admin.console.tail;
 
 import io.openwit.admin.ConsolePage.Question;
 import io.openwit.admin.console.ShownRow.Length;
-import io.openwit.model.Signal;
-import io.openwit.model.TenantId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.wal.WalLook.Seen;
 import java.util.Optional;
 

@@ -2,13 +2,13 @@ package io.openwit.admin.console.tail;
 
 import io.openwit.admin.console.ShownRow;
 import io.openwit.admin.console.tail.TailCursors.Place;
-import io.openwit.columnar.read.RowOpener;
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.handoff.select.ServiceNames;
-import io.openwit.model.MalformedBatchException;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.select.ServiceNames;
 import io.openwit.wal.WalLook;
 import io.openwit.wal.WalLook.Content;
 import io.openwit.wal.WalLook.Seen;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

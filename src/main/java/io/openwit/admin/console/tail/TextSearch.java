@@ -1,8 +1,8 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.columnar.read.OpenedColumn;
-import io.openwit.columnar.read.SealedRows;
-import io.openwit.handoff.select.TextVerdicts;
+import io.openwit.follower.handoff.select.TextVerdicts;
+import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;

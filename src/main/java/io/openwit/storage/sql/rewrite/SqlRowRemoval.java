@@ -1,12 +1,12 @@
 package io.openwit.storage.sql.rewrite;
 
-import io.openwit.disk.Disk;
-import io.openwit.parquet.ParquetFooter;
-import io.openwit.parquet.ParquetSchema;
-import io.openwit.parquet.RowRemoval;
-import io.openwit.parquet.TableColumn;
+import io.openwit.base.disk.Disk;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetSchema;
+import io.openwit.storage.parquet.RowRemoval;
+import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -1,5 +1,0 @@
-/// Calls the admin port of a running node, for the commands and the demo.
-@NullMarked
-package io.openwit.admin.client;
-
-import org.jspecify.annotations.NullMarked;

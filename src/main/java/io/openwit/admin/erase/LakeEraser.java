@@ -1,0 +1,69 @@
+package io.openwit.admin.erase;
+
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.TenantId;
+import io.openwit.storage.StorageErasure;
+import io.openwit.storage.StorageNode;
+import io.openwit.storage.lake.erase.ErasedRows;
+import io.openwit.storage.lake.erase.LakeErasure;
+import io.openwit.storage.lake.scan.LakeCache;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Erases a tenant in a storage with a lake: first on its disk, which publishes the landed rows, then in the tables,
+/// and last in the copies that queries have downloaded.
+public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, Erased erased) implements Eraser {
+    @Override
+    public Place place() {
+        return Place.STORAGE;
+    }
+
+    @Override
+    public Optional<String> describe(TenantId tenant) throws IOException {
+        return Stream.of(lake.describe(tenant), new StorageEraser(storage).describe(tenant))
+                .flatMap(Optional::stream)
+                .reduce((inLake, onDisk) -> inLake + "; on this node: " + onDisk);
+    }
+
+    @Override
+    public Work begin(Erasure erasure) {
+        return begin(erasure, false);
+    }
+
+    @Override
+    public Work beginInBucket(Erasure erasure) {
+        return begin(erasure, true);
+    }
+
+    private Work begin(Erasure erasure, boolean onlyInLake) {
+        ErasedRows.Cuts cuts = new ErasedRows.Cuts(erasure.tenant(), erasure.ordered(),
+                erasure.cuts().values().stream().filter(cut -> erasure.takingPart().contains(cut.node())).toList());
+        boolean isLate = onlyInLake || erasure.client().equals(Erasure.RESTORE);
+        StorageErasure local = storage.erasureOf(erasure.tenant());
+        return new Work() {
+            private @Nullable LakeErasure tables;
+            private boolean isOffTheDisk = onlyInLake;
+
+            @Override
+            public Optional<String> advance() throws IOException {
+                Optional<String> wait = isOffTheDisk ? Optional.empty() : local.advance();
+                isOffTheDisk = wait.isEmpty();
+                if (tables == null) {
+                    tables = isLate
+                            ? new LakeErasure(lake, ErasedRows.late(cuts, erased, erasure.absent()))
+                            : new LakeErasure(lake, cuts, erased);
+                }
+                if (wait.isEmpty()) {
+                    wait = tables.advance();
+                }
+                if (wait.isEmpty()) {
+                    storage.lakeCache().ifPresent(LakeCache::clear);
+                    wait = local.awaitCopies();
+                }
+                return wait;
+            }
+        };
+    }
+}

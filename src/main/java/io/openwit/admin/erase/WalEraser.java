@@ -1,0 +1,75 @@
+package io.openwit.admin.erase;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Errands;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.copy.CopySweeper;
+import io.openwit.wal.Wal;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the cut of an erasure in the WAL, and takes the segments before it off the disk, and out of the copy.
+///
+/// @param writer runs tasks between the groups of the WAL's writer
+/// @param copy empty without a copy of the WAL
+public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> copy)
+        implements
+            Eraser,
+            Erasures.Intake {
+    @Override
+    public BatchId lastId() throws IOException {
+        return writer.call(node.wal()::lastId);
+    }
+
+    @Override
+    public void forget(TenantId tenant) {
+        node.forget(tenant);
+    }
+
+    @Override
+    public Place place() {
+        return Place.WAL;
+    }
+
+    /// The WAL has no index of tenants.
+    @Override
+    public Optional<String> describe(TenantId tenant) {
+        return Optional.empty();
+    }
+
+    @Override
+    public Work beginInBucket(Erasure erasure) {
+        return copy.orElseThrow().dropStored()::get;
+    }
+
+    @Override
+    public Work begin(Erasure erasure) {
+        Wal wal = node.wal();
+        return new Work() {
+            // The number of the first segment without earlier rows; 0 before the roll.
+            private long firstClean;
+
+            private @Nullable Supplier<Optional<String>> inCopy;
+
+            @Override
+            public Optional<String> advance() throws IOException {
+                if (firstClean == 0) {
+                    wal.dropOldSpares();
+                    firstClean = writer.call(wal::rollForErasure);
+                }
+                Optional<String> onDisk = wal.whyRowsBefore(firstClean);
+                if (onDisk.isPresent() || copy.isEmpty()) {
+                    return onDisk;
+                }
+                if (inCopy == null) {
+                    // The copy has passed these segments too, so no later object has their rows.
+                    inCopy = copy.get().dropStored();
+                }
+                return inCopy.get();
+            }
+        };
+    }
+}

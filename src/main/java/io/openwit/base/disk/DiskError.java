@@ -1,0 +1,48 @@
+package io.openwit.base.disk;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Distinguishes the failures of a disk by the messages of their exceptions. Java offers nothing else, and the messages
+/// are in the system's language.
+public final class DiskError {
+    /// EIO, ENOSPC and EDQUOT on Linux.
+    private static final int BROKEN_NUMBER = 5;
+
+    private static final int FULL_NUMBER = 28;
+    private static final int QUOTA_NUMBER = 122;
+
+    private static final List<String> BROKEN = texts("Input/output error", SystemErrors.text(BROKEN_NUMBER));
+    private static final List<String> FULL = texts(
+            "No space left on device",
+            "Disk quota exceeded",
+            SystemErrors.text(FULL_NUMBER),
+            SystemErrors.text(QUOTA_NUMBER));
+
+    private DiskError() {}
+
+    private static List<String> texts(String... texts) {
+        return Stream.of(texts).map(text -> text.toLowerCase(Locale.ROOT)).distinct().toList();
+    }
+
+    /// ENOSPC or EDQUOT: writing can continue when there is room again.
+    public static boolean isFull(IOException e) {
+        return says(e, FULL);
+    }
+
+    /// EIO: the disk itself failed.
+    public static boolean isBroken(IOException e) {
+        return says(e, BROKEN);
+    }
+
+    private static boolean says(IOException e, List<String> texts) {
+        @Nullable
+        String message = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
+        String lower = message == null ? "" : message.toLowerCase(Locale.ROOT);
+        return texts.stream().anyMatch(lower::contains);
+    }
+}

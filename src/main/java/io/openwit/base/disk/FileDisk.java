@@ -1,0 +1,351 @@
+package io.openwit.base.disk;
+
+import static com.sun.nio.file.ExtendedOpenOption.DIRECT;
+import static io.openwit.base.disk.DiskFile.BLOCK_BYTES;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The real disk.
+///
+/// Design note: an interrupt closes the `FileChannel` that the interrupted thread uses. So a pending interrupt is set
+/// aside during each operation and restored afterwards. An interrupt during an operation still closes the channel. If
+/// the file is open for writing, the caller gets the exception; if it is open for reading, it is opened again.
+public final class FileDisk implements Disk {
+    /// Size of the blocks that are written past the page cache. Their addresses and file offsets are multiples of
+    /// [DiskFile#BLOCK_BYTES].
+    private static final int DIRECT_BYTES = 1 << 20;
+
+    @Override
+    public DiskFile create(Path path) throws IOException {
+        return new ChannelFile(path, FileChannel.open(path, CREATE, TRUNCATE_EXISTING, READ, WRITE), false);
+    }
+
+    /// Writes past the page cache if the file system allows it: zeros need no copy in memory, and the disk gets large
+    /// blocks.
+    @Override
+    public void createZeros(Path path, long bytes) throws IOException {
+        boolean interrupted = Thread.interrupted();
+        try (FileChannel file = FileChannel.open(path, CREATE, TRUNCATE_EXISTING, WRITE, DIRECT)) {
+            ByteBuffer zeros =
+                    ByteBuffer.allocateDirect(DIRECT_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+            for (long at = 0; at < bytes;) {
+                at += file.write(zeros.clear().limit((int) Math.min(DIRECT_BYTES, bytes - at)), at);
+            }
+            file.force(false);
+        } catch (UnsupportedOperationException _) {
+            Disk.super.createZeros(path, bytes);
+        } catch (IOException e) {
+            if (DiskError.isFull(e) || DiskError.isBroken(e)) {
+                throw e;
+            }
+            // The file system does not allow direct writes, or needs a larger alignment. The JDK has no exception type
+            // for it.
+            Disk.super.createZeros(path, bytes);
+        } finally {
+            ChannelFile.restore(interrupted);
+        }
+    }
+
+    @Override
+    public void allocateZeros(Path path, long bytes) throws IOException {
+        if (LinuxAllocation.isThere()) {
+            try (DiskFile file = create(path)) {
+                LinuxAllocation.allocate(path, bytes);
+                file.force();
+                return;
+            } catch (IOException e) {
+                if (DiskError.isFull(e) || DiskError.isBroken(e)) {
+                    throw e;
+                }
+                // Not every file system can reserve space.
+            }
+        }
+        createZeros(path, bytes);
+    }
+
+    @Override
+    public DiskFile open(Path path) throws IOException {
+        return new ChannelFile(path, FileChannel.open(path, READ, WRITE), false);
+    }
+
+    @Override
+    public DiskFile openForReading(Path path) throws IOException {
+        return new ChannelFile(path, FileChannel.open(path, READ), true);
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, ATOMIC_MOVE);
+    }
+
+    @Override
+    public void delete(Path path) throws IOException {
+        Files.deleteIfExists(path);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return Files.exists(path);
+    }
+
+    @Override
+    public long size(Path path) throws IOException {
+        return Files.size(path);
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return Files.isDirectory(path, NOFOLLOW_LINKS);
+    }
+
+    @Override
+    public void createDirectories(Path directory) throws IOException {
+        Path absolute = directory.toAbsolutePath();
+        if (Files.isDirectory(absolute)) {
+            return;
+        }
+        Path parent = absolute.getParent();
+        if (parent != null) {
+            createDirectories(parent);
+        }
+        Files.createDirectories(absolute);
+        if (parent != null) {
+            syncDirectory(parent);
+        }
+    }
+
+    @Override
+    public void createUnsyncedDirectories(Path directory) throws IOException {
+        Files.createDirectories(directory);
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
+        } catch (UncheckedIOException e) {
+            throw new IOException(directory + " cannot be listed to its end", e.getCause());
+        }
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+        try (DiskFile names = new ChannelFile(directory, FileChannel.open(directory, READ), false)) {
+            names.force();
+        }
+    }
+
+    @Override
+    public Optional<Volume> volume(Path directory) {
+        return LinuxVolume.of(directory);
+    }
+
+    @Override
+    public long usableBytes(Path path) {
+        // Files.getFileStore would read the mount table at each call.
+        return path.toFile().getUsableSpace();
+    }
+
+    @Override
+    public Optional<Closeable> lock(Path path) throws IOException {
+        FileChannel channel = FileChannel.open(path, CREATE, WRITE);
+        FileLock lock = null;
+        try {
+            lock = channel.tryLock();
+        } catch (OverlappingFileLockException _) {
+            // Another node in this process holds the lock, which counts like another process.
+        } finally {
+            if (lock == null) {
+                channel.close();
+            }
+        }
+        return lock == null ? Optional.empty() : Optional.of(channel);
+    }
+
+    /// Whether another process holds the lock of [#lock]. Changes nothing, so the volume may be read-only.
+    ///
+    /// A process that holds the lock itself must not ask: closing the file would end its lock.
+    public static boolean isLocked(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, READ);
+                FileLock shared = channel.tryLock(0, Long.MAX_VALUE, true)) {
+            return shared == null;
+        } catch (OverlappingFileLockException _) {
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    private static final class ChannelFile implements DiskFile {
+        private final Path path;
+        private final boolean reopens;
+        private FileChannel channel;
+
+        /// The same file, open for writes past the page cache; null before the first one.
+        private @Nullable FileChannel direct;
+
+        /// Whether all writes have to go through the page cache.
+        private boolean isCachedOnly;
+
+        private ChannelFile(Path path, FileChannel channel, boolean reopens) {
+            this.path = path;
+            this.channel = channel;
+            this.reopens = reopens;
+        }
+
+        @Override
+        public void write(ByteBuffer[] buffers, int count, long offset) throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                channel.position(offset);
+                int first = 0;
+                while (first < count) {
+                    if (buffers[first].hasRemaining()) {
+                        channel.write(buffers, first, count - first);
+                    } else {
+                        first++;
+                    }
+                }
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public void writeBlocks(ByteBuffer blocks, long offset) throws IOException {
+            if (!isCachedOnly && writeDirectly(blocks.duplicate(), offset)) {
+                return;
+            }
+            isCachedOnly = true;
+            DiskFile.super.writeBlocks(blocks, offset);
+        }
+
+        /// @return false if the blocks have to be written through the page cache
+        private boolean writeDirectly(ByteBuffer blocks, long offset) throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                if (direct == null) {
+                    direct = FileChannel.open(path, WRITE, DIRECT);
+                    if (direct.size() != channel.size()) {
+                        return false; // another file has taken the name
+                    }
+                }
+                for (long at = offset; blocks.hasRemaining();) {
+                    at += direct.write(blocks, at);
+                }
+                return true;
+            } catch (UnsupportedOperationException _) {
+                return false;
+            } catch (IOException e) {
+                if (DiskError.isFull(e) || DiskError.isBroken(e)) {
+                    throw e;
+                }
+                return false; // as in createZeros
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public int read(ByteBuffer buffer, long offset) throws IOException {
+            boolean interrupted = Thread.interrupted();
+            int from = buffer.position();
+            try {
+                while (true) {
+                    try {
+                        return readFully(buffer, offset);
+                    } catch (ClosedByInterruptException e) {
+                        interrupted |= Thread.interrupted();
+                        if (!reopens) {
+                            throw e;
+                        }
+                        buffer.position(from);
+                        channel = FileChannel.open(path, READ);
+                    }
+                }
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        private int readFully(ByteBuffer buffer, long offset) throws IOException {
+            int total = 0;
+            while (buffer.hasRemaining()) {
+                int read = channel.read(buffer, offset + total);
+                if (read < 0) {
+                    break;
+                }
+                total += read;
+            }
+            return total;
+        }
+
+        @Override
+        public long size() throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                return channel.size();
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                channel.truncate(size);
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public void force() throws IOException {
+            boolean interrupted = Thread.interrupted();
+            try {
+                channel.force(false);
+            } finally {
+                restore(interrupted);
+            }
+        }
+
+        @Override
+        public void uncache(long end) {
+            LinuxPageCache.free(path, end);
+        }
+
+        @Override
+        public void close() throws IOException {
+            try (FileChannel _ = direct) {
+                channel.close();
+            }
+        }
+
+        private static void restore(boolean interrupted) {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

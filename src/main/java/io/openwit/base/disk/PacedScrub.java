@@ -1,0 +1,72 @@
+package io.openwit.base.disk;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.function.LongConsumer;
+import java.util.logging.Logger;
+
+/// Lets a check go through files again and again, so slowly that it takes little from other users of the disk.
+///
+/// Owned by the thread that steps it.
+public final class PacedScrub implements Stepper {
+    private static final Logger LOG = Logger.getLogger(PacedScrub.class.getName());
+    private static final long SECOND_NANOS = 1_000_000_000L;
+
+    static final long BYTES_PER_SECOND = 4 << 20;
+
+    /// A step counts as at least this many bytes, because opening a small file costs a seek.
+    static final long MIN_STEP_BYTES = 64 << 10;
+
+    /// The pause after the last file, and after a failure.
+    static final long REST_NANOS = 60 * SECOND_NANOS;
+
+    private final Check check;
+    private final Clocks clocks;
+    private final LongConsumer checkedBytes;
+    private final Wakeup pause = new Wakeup();
+    private long nextNanos;
+
+    /// Goes through files piece by piece, and raises its own alarms.
+    public interface Check {
+        /// Checks the next piece, which has some MiB at most.
+        ///
+        /// @return number of bytes read; empty after the last file, and the next call then begins a new round
+        /// @throws IOException the files cannot be listed; the call is repeated later
+        OptionalLong checkNext() throws IOException;
+    }
+
+    /// @param checkedBytes counts the bytes of each step
+    public PacedScrub(Check check, Clocks clocks, LongConsumer checkedBytes) {
+        this.check = check;
+        this.clocks = clocks;
+        this.checkedBytes = checkedBytes;
+        nextNanos = clocks.monotonicNanos();
+    }
+
+    @Override
+    public boolean step() {
+        if (clocks.monotonicNanos() - nextNanos < 0) {
+            return false;
+        }
+        long wait = REST_NANOS;
+        try {
+            OptionalLong bytes = check.checkNext();
+            if (bytes.isPresent()) {
+                checkedBytes.accept(bytes.getAsLong());
+                wait = Math.max(MIN_STEP_BYTES, bytes.getAsLong()) * SECOND_NANOS / BYTES_PER_SECOND;
+            }
+        } catch (IOException e) {
+            LOG.warning("scrub is paused and tried again: reason=" + e);
+        }
+        nextNanos = clocks.monotonicNanos() + wait;
+        return true;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        pause.await(Math.clamp(nextNanos - clocks.monotonicNanos(), 0, maxNanos));
+    }
+}

@@ -1,0 +1,37 @@
+package io.openwit.base.model;
+
+import java.util.Map;
+import java.util.Set;
+
+/// One start of a node, as the other nodes of the cluster know it.
+///
+/// @param epoch rises with every start of the node, so the member with the higher epoch replaces the other one
+/// @param doors maps the name of each open door, such as `bulk`, to the HOST:PORT at which other nodes reach it
+/// @param capacity free share of the node's fullest buffer, such as its WAL, from 0 (full) to [#IDLE]
+/// @param waiting requests that wait in the node. A draining node with 0 has nothing left, and may be stopped
+/// @param plan the newest plan of this member; [RoutingPlan#NONE] unless it leads the control plane
+/// @param protocol version of the messages between members
+/// @param program version of OpenWit, only for people
+public record Member(
+        NodeId node,
+        long epoch,
+        Set<MemberRole> roles,
+        Map<String, String> doors,
+        MemberState state,
+        int capacity,
+        int waiting,
+        RoutingPlan plan,
+        int protocol,
+        String program) {
+    /// The capacity of a member without work.
+    public static final int IDLE = 100;
+
+    public Member {
+        if (epoch < 0 || capacity < 0 || capacity > IDLE || waiting < 0 || protocol < 1) {
+            throw new IllegalArgumentException("not a member: node=" + node + " epoch=" + epoch + " capacity="
+                    + capacity + " waiting=" + waiting + " protocol=" + protocol);
+        }
+        roles = Set.copyOf(roles);
+        doors = Map.copyOf(doors);
+    }
+}

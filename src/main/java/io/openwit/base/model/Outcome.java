@@ -1,0 +1,76 @@
+package io.openwit.base.model;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/// What happened to a batch or to a whole request. Each door converts it to the answer of its transport in one switch.
+public sealed interface Outcome {
+    /// Each row is forced to the short-term WAL, repeats a row that is, or is counted as rejected.
+    ///
+    /// @param rows rows that are new in the WAL
+    /// @param duplicates rows that repeat a row in the WAL; the client's answer counts them as accepted
+    /// @param rejected rows refused for their content
+    /// @param notice one line for the client: why the first rejected row was refused, and what was lost of the others;
+    ///     empty if there is nothing to tell
+    record Accepted(long rows, long duplicates, long rejected, String notice) implements Outcome {
+        public Accepted {
+            if (rows < 0 || duplicates < 0 || rejected < 0) {
+                throw new IllegalArgumentException(
+                        "negative count: rows=" + rows + " duplicates=" + duplicates + " rejected=" + rejected);
+            }
+        }
+
+        /// The sum of both outcomes, with the first notice that is not empty.
+        public Accepted plus(Accepted other) {
+            return new Accepted(
+                    rows + other.rows,
+                    duplicates + other.duplicates,
+                    rejected + other.rejected,
+                    notice.isEmpty() ? other.notice : notice);
+        }
+    }
+
+    /// The whole request is refused because of the client's mistake. It will never be accepted.
+    ///
+    /// @param detail one line for the client, without payload and without token
+    record Rejected(Refusal refusal, String detail) implements Outcome {}
+
+    /// The request is valid, but there is no room for it at the moment.
+    ///
+    /// @param overQuota whether the client has used up its own quota; otherwise the node is overloaded
+    /// @param retryAfter when the client should try again; positive
+    record Throttled(boolean overQuota, Duration retryAfter, String detail) implements Outcome {
+        public Throttled {
+            if (retryAfter.isNegative() || retryAfter.isZero()) {
+                throw new IllegalArgumentException("retryAfter is not positive: " + retryAfter);
+            }
+        }
+    }
+
+    /// The receiver of the request cannot be reached, is stopping or has failed. The client may try again.
+    ///
+    /// @param mistake the exception that OpenWit's own code threw because of the content of this request, or of a
+    ///     request in the same batch. A retry may fail in the same way. Null if the content is not the cause
+    record Unavailable(String detail, @Nullable Throwable mistake) implements Outcome {
+        public Unavailable(String detail) {
+            this(detail, null);
+        }
+    }
+
+    /// Why a request is refused permanently.
+    enum Refusal {
+        /// The request is not valid: its bytes, its compression or the name of its tenant.
+        MALFORMED,
+        /// The client is not known.
+        UNAUTHENTICATED,
+        /// The client is known but not allowed to do this.
+        FORBIDDEN,
+        /// The request is larger than the configured limit after decompression.
+        TOO_LARGE;
+
+        /// The value of the metric label `reason`.
+        public String label() {
+            return name().toLowerCase(java.util.Locale.ROOT);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.openwit.base.model;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/// Keeps the rounds of a follower apart, so that each round finds many batches. The first batch after a quiet time
+/// does not wait. Owned by one thread.
+///
+/// Design note: a follower that wakes for each group of the WAL spends more on waking, on system calls and on cold
+/// caches than on the batches.
+public final class Pace {
+    private final long intervalNanos;
+    private long nextRoundNanos;
+    private boolean hasRested;
+
+    /// @param nowNanos the monotonic clock
+    public Pace(Duration interval, long nowNanos) {
+        intervalNanos = interval.toNanos();
+        nextRoundNanos = nowNanos;
+    }
+
+    /// Notes a round that has found batches.
+    public void worked(long nowNanos) {
+        nextRoundNanos = nowNanos + intervalNanos;
+        hasRested = false;
+    }
+
+    /// Whether a [#rest] has ended before the next round is due. A follower whose rounds are further apart than its
+    /// thread sleeps at a time asks this before it reads.
+    public boolean isResting(long nowNanos) {
+        return hasRested && nextRoundNanos - nowNanos > 0;
+    }
+
+    /// Sleeps until the next round is due, for at most `maxNanos`.
+    ///
+    /// @return false if the round is due already; the caller then waits for the next batch
+    public boolean rest(long nowNanos, long maxNanos) {
+        long left = nextRoundNanos - nowNanos;
+        if (left <= 0) {
+            return false;
+        }
+        hasRested = true;
+        LockSupport.parkNanos(this, Math.min(left, maxNanos));
+        return true;
+    }
+}

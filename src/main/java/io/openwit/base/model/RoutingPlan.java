@@ -1,0 +1,45 @@
+package io.openwit.base.model;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// Which ingest nodes the control plane keeps out of the routing, although they are alive. Immutable.
+///
+/// The leading control node announces its plan. It is in force while that node leads and is alive.
+///
+/// @param term rises with each new leader. A plan of an earlier leader never replaces one of a later leader
+/// @param revision rises with each change by the same leader
+/// @param draining nodes that an operator wants to empty
+/// @param overloaded nodes that are too full, until they have room again
+/// @param orders the timed orders of the nodes in `draining`, and of nodes that still drain after an `undrain`
+public record RoutingPlan(
+        long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded, Map<NodeId, DrainOrder> orders)
+        implements
+            Comparable<RoutingPlan> {
+    /// The plan without a control plane.
+    public static final RoutingPlan NONE = new RoutingPlan(0, 0, Set.of(), Set.of());
+
+    public RoutingPlan {
+        draining = Set.copyOf(draining);
+        overloaded = Set.copyOf(overloaded);
+        orders = Map.copyOf(orders);
+    }
+
+    /// A plan whose drains have no times.
+    public RoutingPlan(long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded) {
+        this(term, revision, draining, overloaded, Map.of());
+    }
+
+    /// What the plan says about the drain of a node; empty if it says nothing.
+    public Optional<DrainOrder> order(NodeId node) {
+        return Optional.ofNullable(orders.get(node))
+                .or(() -> draining.contains(node) ? Optional.of(DrainOrder.UNTIMED_DRAIN) : Optional.empty());
+    }
+
+    /// Orders plans by age, the oldest first.
+    @Override
+    public int compareTo(RoutingPlan other) {
+        return term == other.term ? Long.compare(revision, other.revision) : Long.compare(term, other.term);
+    }
+}

@@ -1,0 +1,17 @@
+package io.openwit.base.model;
+
+/// A component that owns state and works in bounded steps.
+///
+/// A named thread of `node` calls [#step] in a loop, and [#awaitWork] after each step that did nothing. A simulation
+/// calls [#step] in an order drawn from a seed. Only one thread calls these methods.
+public interface Stepper {
+    /// Does a bounded amount of work.
+    ///
+    /// The method handles expected failures (disk, network, Postgres) itself. An exception means a mistake in the code.
+    ///
+    /// @return whether more work may be due at once; if not, the caller calls [#awaitWork] before the next step
+    boolean step();
+
+    /// Returns when there may be work, and after `maxNanos` at the latest.
+    void awaitWork(long maxNanos);
+}

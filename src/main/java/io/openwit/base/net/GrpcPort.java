@@ -1,0 +1,98 @@
+package io.openwit.base.net;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.grpc.ServerCredentials;
+import io.grpc.Status;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiator.ServerFactory;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AsciiString;
+import java.net.InetSocketAddress;
+import java.util.function.BiFunction;
+
+/// The limits that all gRPC servers share.
+///
+/// Design note: gRPC's public interfaces do not show its HTTP/2 handler. This class uses the ones that gRPC has for
+/// other transports.
+public final class GrpcPort {
+    private GrpcPort() {}
+
+    /// A server whose connections have a [HeadDeadline] and an [Http2Guard].
+    public static NettyServerBuilder builder(InetSocketAddress address, ServerCredentials credentials) {
+        return NettyServerBuilder.forAddress(address, around(credentials, Setup::new))
+                .maxInboundMetadataSize(LargeHeaders.ANNOUNCED_BYTES)
+                .handshakeTimeout(HeadDeadline.LIMIT.toNanos(), NANOSECONDS);
+    }
+
+    /// Credentials that negotiate as the given ones do, but give each connection another first handler.
+    ///
+    /// @param first gets gRPC's HTTP/2 handler and the handler of the negotiation, which it has to add behind itself
+    public static ServerCredentials around(
+            ServerCredentials credentials,
+            BiFunction<GrpcHttp2ConnectionHandler, ChannelHandler, ChannelHandler> first) {
+        ServerFactory negotiators = InternalNettyServerCredentials.toNegotiator(credentials);
+        return InternalNettyServerCredentials.create((ServerFactory) executors -> {
+            ProtocolNegotiator negotiator = negotiators.newNegotiator(executors);
+            return new ProtocolNegotiator() {
+                @Override
+                public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
+                    return first.apply(http2, negotiator.newHandler(http2));
+                }
+
+                @Override
+                public void close() {
+                    negotiator.close();
+                }
+
+                @Override
+                public AsciiString scheme() {
+                    return negotiator.scheme();
+                }
+            };
+        });
+    }
+
+    /// It has no `RetryInfo`, so OTLP clients do not retry. Source: OTLP specification, "Failures".
+    private static Http2Headers tooLarge() {
+        return new DefaultHttp2Headers()
+                .status("200")
+                .add("content-type", "application/grpc")
+                .addInt("grpc-status", Status.Code.RESOURCE_EXHAUSTED.value())
+                .add("grpc-message", "the metadata is larger than " + LargeHeaders.MAX_BYTES + " bytes");
+    }
+
+    /// Stands before gRPC's handlers until the first bytes arrive. By then gRPC has added the handler of TLS.
+    private static final class Setup extends ChannelInboundHandlerAdapter {
+        private final GrpcHttp2ConnectionHandler http2;
+        private final ChannelHandler negotiation;
+        private final HeadDeadline deadline = new HeadDeadline();
+
+        Setup(GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation) {
+            this.http2 = http2;
+            this.negotiation = negotiation;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext context) {
+            context.pipeline().addBefore(context.name(), null, deadline).addAfter(context.name(), null, negotiation);
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object bytes) {
+            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+            Http2Guard guard = new Http2Guard(http2, deadline, GrpcPort::tooLarge, false);
+            context.pipeline().addAfter((tls == null ? context : tls).name(), null, guard);
+            context.fireChannelRead(bytes);
+            context.pipeline().remove(this);
+        }
+    }
+}

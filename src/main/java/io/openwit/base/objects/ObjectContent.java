@@ -1,0 +1,67 @@
+package io.openwit.base.objects;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/// The bytes of an object that is put. They are read more than once: for checksums, and for each attempt.
+public record ObjectContent(long bytes, Source source) {
+    /// Gives the same bytes at each call.
+    public interface Source {
+        InputStream open() throws IOException;
+    }
+
+    public static ObjectContent of(byte[] bytes) {
+        return new ObjectContent(bytes.length, () -> new ByteArrayInputStream(bytes));
+    }
+
+    /// A whole file that does not change any more.
+    public static ObjectContent of(Disk disk, Path file) throws IOException {
+        return of(disk, file, 0, disk.size(file));
+    }
+
+    /// A part of a file.
+    public static ObjectContent of(Disk disk, Path file, long offset, long bytes) {
+        return new ObjectContent(bytes, () -> new FilePart(disk.openForReading(file), offset, offset + bytes));
+    }
+
+    private static final class FilePart extends InputStream {
+        private final DiskFile file;
+        private final long end;
+        private long at;
+
+        FilePart(DiskFile file, long at, long end) {
+            this.file = file;
+            this.at = at;
+            this.end = end;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            if (at == end) {
+                return -1;
+            }
+            int count = file.read(ByteBuffer.wrap(into, offset, (int) Math.min(length, end - at)), at);
+            if (count == 0 && length > 0) {
+                throw new IOException("the file ends at " + at + ", expected " + end);
+            }
+            at += count;
+            return count;
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,17 @@
+/// What all other packages stand on. It knows no stage of the pipeline.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `model` | the shared types, and `BatchConsumer`, the seam between gateway and ingest node |
+/// | `telemetry` | all metrics, spans and alarms |
+/// | `process` | threads, the system clocks, the log, exit codes |
+/// | `keys`, `reload` | keys of the configuration with their values; files that are read again when they change |
+/// | `fairness` | room and turns, divided among tenants |
+/// | `disk`, `objects`, `postgres` | files that survive a crash, buckets, the database |
+/// | `deadletter` | what was refused because of its content |
+/// | `net`, `tls` | host names, proxies, limits of connections, certificates |
+/// | `natives` | what native code needs from the machine |
+@NullMarked
+package io.openwit.base;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,423 @@
+package io.openwit.base.postgres;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.openwit.base.natives.LoadFailure;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// A real Postgres server below the data directory, for a node that has no other Postgres. It listens on a free port of
+/// loopback and has a random password.
+///
+/// ```
+/// DIR/lock        held while a process uses the directory
+/// DIR/password    mode 0600
+/// DIR/data/       the cluster; created as data.new and renamed, so that an incomplete one is never used
+/// DIR/epoch       see EpochNote
+/// DIR/server.log  the server's log since its last start
+/// DIR/command.log the output of the last initdb or pg_ctl
+/// ```
+///
+/// A killed node leaves its Postgres server running. The next start finds that server by `postmaster.pid` and its
+/// working directory, and stops it before it starts another. The server runs under the user of the node, whichever that
+/// is; see [PostgresPrograms].
+///
+/// Thread-safe once it is started.
+public final class EmbeddedPostgresServer implements AutoCloseable {
+    /// The time limit for `initdb`, and for each start and stop.
+    static final int COMMAND_LIMIT_SECONDS = 60;
+
+    private static final Logger LOG = Logger.getLogger(EmbeddedPostgresServer.class.getName());
+
+    /// A Postgres that hangs must not use up the grace period of the node. It recovers from an immediate stop.
+    private static final int FAST_STOP_SECONDS = 10;
+
+    private static final int IMMEDIATE_STOP_SECONDS = 3;
+    private static final int KILL_SECONDS = 2;
+    private static final String USER = "openwit";
+    private static final String DATA = "data";
+    private static final int PORTS_TO_TRY = 5;
+    private static final int LOOKS_PER_SECOND = 10;
+    private static final FileAttribute<Set<PosixFilePermission>> OWNER_READS =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
+    /// A container has a small `/dev/shm` or none, and may see huge pages that it is not allowed to use. `initdb`
+    /// needs these settings too.
+    private static final List<String> MEMORY_SETTINGS = List.of("dynamic_shared_memory_type=mmap", "huge_pages=off");
+
+    /// Settings for a small server, because one node writes a few hundred rows at a time. Durability keeps Postgres'
+    /// defaults.
+    private static final List<String> SETTINGS = List.of(
+            "listen_addresses=127.0.0.1",
+            "unix_socket_directories=",
+            "max_connections=20",
+            "shared_buffers=32MB",
+            "max_wal_size=256MB",
+            "autovacuum_max_workers=1",
+            "max_worker_processes=2",
+            "max_parallel_workers=0",
+            "io_method=sync",
+            "jit=off",
+            "log_checkpoints=off");
+
+    private final Path dir;
+    private final PostgresPrograms programs;
+    private final FileChannel lock;
+    private final String password;
+    private final int port;
+    private boolean closed;
+
+    /// Starts the server and returns when it accepts connections. The first start creates the cluster, which takes
+    /// about 3 s.
+    ///
+    /// @param dir `DATA_DIR/postgres`; created if it is missing
+    /// @param binariesCache where Postgres' programs are unpacked, once for all servers that name the same directory
+    /// @param random draws the password of a new cluster; must be cryptographically secure
+    /// @throws IOException another process uses `dir`, or Postgres does not run on this machine; the message says what
+    ///     to do
+    public static EmbeddedPostgresServer start(Path dir, Path binariesCache, RandomGenerator random)
+            throws IOException {
+        Path home = dir.toAbsolutePath().normalize();
+        Files.createDirectories(home);
+        FileChannel lock = lock(home);
+        try {
+            return new EmbeddedPostgresServer(home, PostgresPrograms.in(binariesCache), lock, random);
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    /// Whether a cluster may have been created in the directory.
+    public static boolean hasData(Path dir) {
+        return !Files.notExists(dir.resolve(DATA));
+    }
+
+    private EmbeddedPostgresServer(Path dir, PostgresPrograms programs, FileChannel lock, RandomGenerator random)
+            throws IOException {
+        this.dir = dir;
+        this.programs = programs;
+        this.lock = lock;
+        if (!Files.exists(data())) {
+            makeCluster(random);
+        }
+        makePrivate(data(), "rwx------");
+        makePrivate(passwordFile(), "rw-------");
+        if (!Files.isWritable(data()) || !Files.isReadable(passwordFile())) {
+            throw new IOException(dir + " has files of another user: give them to the user of this process with"
+                    + " chown -R, or in Kubernetes with fsGroup");
+        }
+        password = Files.readString(passwordFile(), US_ASCII).strip();
+        stopOrphan();
+        port = startPostmaster();
+        LOG.info("embedded postgres started: dir=" + dir + " port=" + port);
+    }
+
+    /// The address in the form of `metastore.postgres.connection_string`; contains the password.
+    public String connectionString() {
+        return connectionString(password, Integer.toString(port));
+    }
+
+    private static String connectionString(String password, String port) {
+        return "postgresql://" + USER + ":" + password + "@127.0.0.1:" + port + "/postgres";
+    }
+
+    /// The address of a server that another process runs in the directory. A crash can leave a stale one behind.
+    static Optional<String> connectionStringOf(Path dir) throws IOException {
+        try {
+            // The fourth line is the port.
+            Optional<String> port =
+                    Files.readAllLines(dir.resolve(DATA).resolve("postmaster.pid"), UTF_8).stream().skip(3).findFirst();
+            String password = Files.readString(dir.resolve("password"), US_ASCII).strip();
+            return port.map(number -> connectionString(password, number.strip()));
+        } catch (NoSuchFileException _) {
+            return Optional.empty();
+        }
+    }
+
+    public int port() {
+        return port;
+    }
+
+    /// Ends all sessions and stops the server, and returns when the server has ended.
+    @Override
+    public synchronized void close() throws IOException {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        try (lock) {
+            stopPostmaster();
+        }
+    }
+
+    private static FileChannel lock(Path home) throws IOException {
+        FileChannel channel = FileChannel.open(home.resolve("lock"), CREATE, WRITE);
+        FileLock lock;
+        try {
+            lock = channel.tryLock();
+        } catch (OverlappingFileLockException _) {
+            lock = null;
+        }
+        if (lock == null) {
+            channel.close();
+            throw new IOException(home + ": another process runs the embedded Postgres of this directory");
+        }
+        return channel;
+    }
+
+    private Path data() {
+        return dir.resolve(DATA);
+    }
+
+    private Path passwordFile() {
+        return dir.resolve("password");
+    }
+
+    private void makeCluster(RandomGenerator random) throws IOException {
+        Path unfinished = dir.resolve("data.new");
+        if (Files.exists(unfinished)) {
+            awaitOrphansWith("--pgdata=" + unfinished);
+        }
+        PostgresPrograms.deleteTree(unfinished);
+        Files.deleteIfExists(passwordFile());
+        byte[] secret = new byte[24];
+        random.nextBytes(secret);
+        Files.createFile(passwordFile(), OWNER_READS);
+        try (FileChannel out = FileChannel.open(passwordFile(), WRITE)) {
+            out.write(ByteBuffer.wrap((HexFormat.of().formatHex(secret) + "\n").getBytes(US_ASCII)));
+            out.force(true);
+        }
+        List<String> command = new ArrayList<>(List.of(
+                programs.program("initdb"),
+                "--pgdata=" + unfinished,
+                "--username=" + USER,
+                "--auth=scram-sha-256",
+                "--pwfile=" + passwordFile(),
+                "--encoding=UTF8",
+                "--locale=C"));
+        MEMORY_SETTINGS.forEach(setting -> command.add("--set=" + setting));
+        run(command);
+        Files.move(unfinished, data(), ATOMIC_MOVE);
+        forceDirectory(dir);
+    }
+
+    /// Kubernetes opens all files of a volume to its `fsGroup` at each mount.
+    private static void makePrivate(Path path, String permissions) throws IOException {
+        try {
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
+        } catch (NoSuchFileException e) {
+            throw new IOException(path + " is missing", e);
+        } catch (FileSystemException e) {
+            LOG.log(Level.FINE, "a file of another owner keeps its permissions", e);
+        }
+    }
+
+    /// Waits for the `initdb` of a killed node, which would write into the new cluster, or delete it.
+    private static void awaitOrphansWith(String argument) throws IOException {
+        for (int look = 0; look < COMMAND_LIMIT_SECONDS * LOOKS_PER_SECOND; look++) {
+            if (ProcessHandle.allProcesses().noneMatch(process -> process.info().arguments()
+                    .filter(arguments -> List.of(arguments).contains(argument)).isPresent())) {
+                return;
+            }
+            pause("the initdb of an earlier process");
+        }
+        throw new IOException("the initdb of an earlier process does not end: " + argument);
+    }
+
+    private static void pause(String waitingFor) throws IOException {
+        try {
+            Thread.sleep(1000 / LOOKS_PER_SECOND);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for " + waitingFor, e);
+        }
+    }
+
+    /// Stops a server that a killed node or a failed start left running, or deletes the `postmaster.pid` that it left.
+    private void stopOrphan() throws IOException {
+        Path note = data().resolve("postmaster.pid");
+        if (!Files.exists(note)) {
+            return;
+        }
+        List<String> lines = Files.readAllLines(note, UTF_8);
+        if (!lines.isEmpty() && isOurPostgres(lines.getFirst().strip())) {
+            LOG.warning("embedded postgres of an earlier start is stopped: dir=" + dir + " pid=" + lines.getFirst());
+            stopPostmaster();
+        } else {
+            // The process id may belong to another process by now. Postgres would take that process for a running
+            // server and refuse to start.
+            Files.delete(note);
+        }
+    }
+
+    /// Whether the process is the server of this directory, or one of its backends.
+    private boolean isOurPostgres(String pid) throws IOException {
+        Path process = Path.of("/proc", pid);
+        if (!pid.matches("[0-9]{1,10}") || !Files.isDirectory(process)) {
+            return false;
+        }
+        try {
+            return Files.readSymbolicLink(process.resolve("cwd")).equals(data().toRealPath())
+                    && Files.readString(process.resolve("comm"), UTF_8).strip().equals("postgres");
+        } catch (NoSuchFileException _) {
+            return false; // the process ended during the check
+        } catch (AccessDeniedException _) {
+            return false; // the process belongs to another user, so OpenWit did not start it
+        }
+    }
+
+    private int startPostmaster() throws IOException {
+        Files.deleteIfExists(dir.resolve("server.log"));
+        IOException last = null;
+        for (int attempt = 0; attempt < PORTS_TO_TRY; attempt++) {
+            int free = freePort();
+            StringBuilder options = new StringBuilder("-p ").append(free);
+            Stream.concat(SETTINGS.stream(), MEMORY_SETTINGS.stream())
+                    .forEach(setting -> options.append(" -c ").append(setting));
+            try {
+                run(List.of(
+                        programs.program("pg_ctl"),
+                        "start",
+                        "--pgdata=" + data(),
+                        "--log=" + dir.resolve("server.log"),
+                        "--wait",
+                        "--timeout=" + COMMAND_LIMIT_SECONDS / 2,
+                        "--options=" + options));
+                return free;
+            } catch (IOException e) {
+                // Another process may have taken the port since freePort(). Then another port is tried. Any other error
+                // would come again.
+                last = e;
+                if (!tail(dir.resolve("server.log")).contains("could not bind")) {
+                    break;
+                }
+            }
+        }
+        IOException failure = new IOException(
+                "its log ends with: " + tail(dir.resolve("server.log"))
+                        + "; set metastore.postgres.connection_string to use another Postgres",
+                last);
+        try {
+            // The server goes on starting when pg_ctl has given up.
+            stopOrphan();
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+        throw failure;
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    private void stopPostmaster() throws IOException {
+        try {
+            run(stop("fast", FAST_STOP_SECONDS));
+        } catch (IOException e) {
+            LOG.warning("embedded postgres did not stop in time: dir=" + dir + " reason=" + e.getMessage());
+            stopAtOnce();
+        }
+    }
+
+    private void stopAtOnce() throws IOException {
+        try {
+            run(stop("immediate", IMMEDIATE_STOP_SECONDS));
+        } catch (IOException e) {
+            LOG.warning("embedded postgres is killed: dir=" + dir + " reason=" + e.getMessage());
+            kill();
+        }
+    }
+
+    /// Kills the server and its backends, because the next start fails while one of them is left.
+    private void kill() throws IOException {
+        for (int look = 0; look < KILL_SECONDS * LOOKS_PER_SECOND; look++) {
+            boolean isLeft = false;
+            for (ProcessHandle process : ProcessHandle.allProcesses().toList()) {
+                if (isOurPostgres(Long.toString(process.pid()))) {
+                    process.destroyForcibly();
+                    isLeft = true;
+                }
+            }
+            if (!isLeft) {
+                Files.deleteIfExists(data().resolve("postmaster.pid"));
+                return;
+            }
+            pause("Postgres to end");
+        }
+        throw new IOException(dir + ": the embedded Postgres does not end although it was killed; check its disk");
+    }
+
+    private List<String> stop(String mode, int limitSeconds) {
+        return List.of(
+                programs.program("pg_ctl"), "stop", "--pgdata=" + data(), "--mode=" + mode, "--wait",
+                "--timeout=" + limitSeconds);
+    }
+
+    private void run(List<String> command) throws IOException {
+        Path said = dir.resolve("command.log");
+        // The server inherits this output. A pipe would stay open as long as the server runs, so it is a file.
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(dir.toFile())
+                .redirectErrorStream(true)
+                .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
+                .redirectOutput(said.toFile());
+        programs.prepare(builder.environment());
+        Process process = builder.start();
+        // An interrupt does not end this wait, because a pg_ctl that is ended leaves the server running.
+        if (process.onExit().completeOnTimeout(process, COMMAND_LIMIT_SECONDS, SECONDS).join().isAlive()) {
+            process.destroyForcibly();
+            throw new IOException(command.getFirst() + " did not end within " + COMMAND_LIMIT_SECONDS + " s");
+        }
+        if (process.exitValue() != 0) {
+            String words = tail(said);
+            String advice = LoadFailure.missingLibrary(words).map(what -> "; " + what).orElse("");
+            throw new IOException(command.getFirst() + " failed with " + process.exitValue() + ": " + words + advice);
+        }
+    }
+
+    /// The last lines of a small file, joined to one line.
+    private static String tail(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            return "";
+        }
+        List<String> lines = new String(Files.readAllBytes(file), UTF_8).lines().toList();
+        return String.join(" | ", lines.subList(Math.max(0, lines.size() - 4), lines.size()));
+    }
+
+    private static void forceDirectory(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, READ)) {
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package io.openwit.base.postgres;
+
+/// The configured Postgres cannot be used, and waiting does not help.
+///
+/// The connection string is malformed, the login is refused, the user lacks rights, or the tables are newer than this
+/// program. A node that starts ends with exit code 2. The message never contains the password.
+public final class MetastoreConfigException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final boolean mayBeOutage;
+
+    public MetastoreConfigException(String message) {
+        this(message, false);
+    }
+
+    private MetastoreConfigException(String message, boolean mayBeOutage) {
+        super(message);
+        this.mayBeOutage = mayBeOutage;
+    }
+
+    /// For a state that an outage causes too, such as a read-only server during a failover, or an expired certificate.
+    static MetastoreConfigException orOutage(String message) {
+        return new MetastoreConfigException(message, true);
+    }
+
+    /// Whether a node that has run before starts all the same, as it does while Postgres is away.
+    public boolean mayBeOutage() {
+        return mayBeOutage;
+    }
+}

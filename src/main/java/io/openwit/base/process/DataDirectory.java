@@ -1,0 +1,112 @@
+package io.openwit.base.process;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.natives.UnpackedLibraries;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The directory of one node. One process at a time can hold it. The lock belongs to the operating system, so it ends
+/// with the process, however the process ends.
+public final class DataDirectory implements AutoCloseable {
+    public static final String LOCK = "node.lock";
+
+    private static final int MAX_PID_CHARS = 20;
+
+    private final Path path;
+    private final FileChannel lock;
+
+    private DataDirectory(Path path, FileChannel lock) {
+        this.path = path;
+        this.lock = lock;
+    }
+
+    /// Creates the directory if it is missing, forces its name, and locks it.
+    ///
+    /// @throws CommandException another process holds the directory, or it cannot be written
+    public static DataDirectory open(Path directory) throws CommandException {
+        Path path = directory.toAbsolutePath().normalize();
+        try {
+            new FileDisk().createDirectories(path);
+            FileChannel file = FileChannel.open(path.resolve(LOCK), CREATE, READ, WRITE);
+            if (!taken(file)) {
+                String holder = holder(file);
+                file.close();
+                throw CommandException.usage("node.data_dir: " + path + " is in use by another process" + holder
+                        + ": each node needs a directory of its own");
+            }
+            file.truncate(0);
+            file.write(ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(US_ASCII)), 0);
+            new UnpackedLibraries(temporary(path)).removeAll();
+            return new DataDirectory(path, file);
+        } catch (AccessDeniedException e) {
+            throw CommandException.usage("node.data_dir: " + path + " cannot be written: permission denied; "
+                    + "give it to the user of this process with chown -R, or in Kubernetes with fsGroup", e);
+        } catch (IOException e) {
+            throw CommandException.usage("node.data_dir: " + path + " cannot be used: " + e
+                    + "; name a directory on a writable volume", e);
+        }
+    }
+
+    /// Where a node unpacks native libraries if it cannot use the temporary directory of the system.
+    public static Path temporary(Path directory) {
+        return directory.resolve("tmp");
+    }
+
+    /// The data directory that has this name or contains it; empty if there is none, or if the name is no path.
+    static Optional<Path> containing(String name) {
+        try {
+            return Stream.iterate(Path.of(name).toAbsolutePath().normalize(), Objects::nonNull, Path::getParent)
+                    .filter(path -> Files.exists(path.resolve(LOCK)))
+                    .findFirst();
+        } catch (InvalidPathException _) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean taken(FileChannel file) throws IOException {
+        try {
+            @Nullable
+            FileLock held = file.tryLock();
+            return held != null;
+        } catch (OverlappingFileLockException e) {
+            return false;
+        }
+    }
+
+    private static String holder(FileChannel file) throws IOException {
+        ByteBuffer pid = ByteBuffer.allocate(MAX_PID_CHARS);
+        file.read(pid, 0);
+        String text = new String(pid.array(), 0, pid.position(), US_ASCII).strip();
+        return text.isEmpty() ? "" : " (pid " + text + ")";
+    }
+
+    /// A path below the directory.
+    public Path resolve(String name) {
+        return path.resolve(name);
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

@@ -1,0 +1,71 @@
+package io.openwit.base.process;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.util.Objects;
+import java.util.logging.Logger;
+
+/// Handles SIGHUP, which would otherwise end the JVM.
+public final class HangUpSignal {
+    private static final Logger LOG = Logger.getLogger(HangUpSignal.class.getName());
+
+    /// Source: signal(7).
+    private static final int SIGHUP = 1;
+
+    private HangUpSignal() {}
+
+    /// Call this after the last [JvmRestart], because a restarted JVM would have the default handler again.
+    ///
+    /// @param action runs on a thread of its own for each signal
+    public static void listen(Runnable action) {
+        try {
+            if (!handle(action)) {
+                stopIgnoring();
+                handle(action);
+            }
+        } catch (ReflectiveOperationException e) {
+            // For example, the operator has started the JVM with -Xrs.
+            LOG.warning("SIGHUP is not handled: " + Objects.requireNonNullElse(e.getCause(), e));
+        }
+    }
+
+    /// Calls `sun.misc.Signal`, the JDK's only way to signals. It uses reflection, because the compiler has a warning
+    /// for that class that cannot be suppressed.
+    ///
+    /// @return false if the signal is ignored, and therefore has no handler
+    private static boolean handle(Runnable action) throws ReflectiveOperationException {
+        Class<?> signal = Class.forName("sun.misc.Signal");
+        Class<?> handler = Class.forName("sun.misc.SignalHandler");
+        MethodHandle run = MethodHandles.publicLookup()
+                .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
+                .bindTo(action);
+        Object before = signal.getMethod("handle", signal, handler).invoke(
+                null,
+                signal.getConstructor(String.class).newInstance("HUP"),
+                MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal)));
+        return !handler.getField("SIG_IGN").get(null).equals(before);
+    }
+
+    /// The script `openwit` ignores the signal, so that it cannot end a JVM that is starting. But the JVM installs no
+    /// handler for an ignored SIGHUP. The default action would end the process, so a C function without any effect
+    /// handles the signal until the JVM does.
+    @SuppressWarnings("restricted")
+    private static void stopIgnoring() {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle signal = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
+        try {
+            MemorySegment _ = (MemorySegment) signal.invokeExact(SIGHUP, linker.defaultLookup().findOrThrow("getpid"));
+        } catch (Throwable e) {
+            throw new IllegalStateException("signal cannot be called", e);
+        }
+    }
+}

@@ -1,0 +1,678 @@
+package io.openwit.base.telemetry;
+
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.JvmReadings.Figure;
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.Gauge;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.core.metrics.Info;
+import io.prometheus.metrics.core.metrics.SummaryWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.prometheus.metrics.model.snapshots.Unit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// All metrics of the system. The names are stable, and each name contains its unit. Thread-safe.
+/// `docs/reference/metrics.md` is generated from them.
+///
+/// Each process has one instance. Each test creates its own, so tests share nothing.
+public final class Metrics {
+    private static final double[] SECONDS = {
+        0.00005, 0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
+        1, 2.5, 5, 10, 30, 60, 300
+    };
+
+    /// Most tenants with their own series. A series stays in memory until the process ends, and clients without
+    /// authentication can name any tenant.
+    static final int MAX_TENANTS = 1_000;
+
+    /// The value of the label `tenant` for all further tenants.
+    public static final String OTHER_TENANTS = "(others)";
+
+    private static final Label TENANT =
+            new Label("tenant", "the name of the tenant; `(others)` for all tenants after the first 1,000");
+    private static final Label SIGNAL = new Label("signal", "`logs`, `traces` or `metrics`");
+    private static final Label SOURCE =
+            new Label("source", "`grpc`, `http`, `bulk` (Arrow from exporters) or `kafka`");
+    private static final Label ENDPOINT =
+            new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
+    private static final Label FOLLOWER =
+            new Label("follower",
+                    "`archive`, `copy`, `metastore`, `handoff`, `handoff.NAME` for one of several endpoints, or `output:NAME`");
+    private static final Label OUTPUT = new Label("output", "the name of the output");
+    private static final Label WINDOW = new Label("window", "`rows` or `requests`");
+    private static final Label NODE = new Label("node", "HOST:PORT of the ingest node");
+    private static final Label DROP_REASON =
+            new Label("reason", "`days`, `size` (the limit for all tenants) or `tenant-size`");
+    private static final Label TOPIC = new Label("topic", "the Kafka topic");
+
+    /// A label of a metric.
+    ///
+    /// @param values the values that the label takes, in Markdown
+    public record Label(String name, String values) {}
+
+    /// What the reference says about a metric.
+    ///
+    /// @param type `counter`, `gauge`, `histogram` or `summary`
+    public record Definition(String name, String type, String unit, String help, List<Label> labels) {}
+
+    public final PrometheusRegistry registry = new PrometheusRegistry();
+
+    private final List<Definition> definitions = new ArrayList<>();
+
+    /// Tenants with their own series. Changed under its monitor.
+    private final Set<String> tenants = ConcurrentHashMap.newKeySet();
+
+    /// Set after the last change of [#tenants].
+    private volatile boolean hasAllTenants;
+
+    /// Guarded by itself.
+    private final List<Runnable> samplers = new ArrayList<>();
+
+    /// Counts and reads the six figures of the rows in the gateway.
+    public final Balances balances = new Balances(this);
+
+    public final Counter rowsReceived = counter(
+            "openwit_rows_received_total", "rows",
+            "Rows that the gateway has decoded, rejected ones included",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsAccepted = counter(
+            "openwit_rows_accepted_total", "rows",
+            "New rows that an ingest node has written to the WAL, as the gateway counts them",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsDuplicate = counter(
+            "openwit_rows_duplicate_total", "rows",
+            "Rows that were acknowledged but are not stored, because they repeat a row in the WAL",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsRefused = counter(
+            "openwit_rows_refused_total", "rows",
+            "Rows that were decoded but not taken, because the WAL was full, busy or unreachable; the client may"
+                    + " retry",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter rowsRejected = counter(
+            "openwit_rows_rejected_total", "rows",
+            "Rows rejected for their content; they count as refused if the client is told to repeat the request",
+            TENANT,
+            SIGNAL,
+            new Label("reason",
+                    "a reason for rejected rows; `ingest_node`, `malformed`, `too_large`, `unauthenticated` or"
+                            + " `forbidden` if the ingest node has rejected them"));
+    public final Gauge rowsInFlight = gauge(
+            "openwit_rows_in_flight", "rows",
+            "Rows that the gateway has received and that are not yet accepted, duplicate, rejected or refused",
+            TENANT);
+    public final Counter rowsMended = counter(
+            "openwit_rows_mended_total", "rows",
+            "Rows that were kept although their content had a flaw; a row counts once for each reason",
+            TENANT,
+            SIGNAL,
+            new Label("reason", "a reason for repaired rows"));
+    public final Counter requestsRefused = counter(
+            "openwit_requests_refused_total", "requests",
+            "Requests refused as a whole",
+            SOURCE,
+            new Label("reason",
+                    "`malformed`, `unauthenticated`, `forbidden`, `too_large`, `overload`, `quota`, `stopping`,"
+                            + " `failure` or `internal`; over HTTP also `not_found`, `method`, `origin`,"
+                            + " `unsupported`, `timeout` or `dry_run`"));
+    public final Counter tenantRequestsRefused = counter(
+            "openwit_tenant_requests_refused_total", "requests",
+            "Requests refused as a whole after their tenant was known",
+            TENANT,
+            new Label("reason", "as for `openwit_requests_refused_total`"));
+    public final Counter quotaRefused = counter(
+            "openwit_quota_refused_total", "requests",
+            "Requests refused because their tenant has reached a quota of the tokens file",
+            TENANT,
+            new Label("quota", "`bytes_per_second`, `rows_per_second` or `connections`"));
+    public final Gauge connections = gauge(
+            "openwit_connections", "connections", "Open connections of an OTLP port",
+            new Label("source", "`grpc` or `http`"));
+    public final Counter connectionsEvicted = counter(
+            "openwit_connections_evicted_total", "connections",
+            "Connections that the OTLP/gRPC port has closed at its limit, to admit new ones");
+    public final Counter requestsNotUnderstood = counter(
+            "openwit_requests_not_understood_total", "requests",
+            "Requests that were answered as accepted although no row was found in their content",
+            TENANT, SIGNAL, SOURCE);
+    public final Counter bytesReceived = counter(
+            "openwit_bytes_received_total", "bytes",
+            "Bytes of requests after decompression",
+            SOURCE);
+    public final Counter tenantBytesReceived = counter(
+            "openwit_tenant_bytes_received_total", "bytes",
+            "Bytes of a tenant's requests after decompression",
+            TENANT);
+    public final Histogram requestSeconds = seconds(
+            "openwit_request_seconds",
+            "Time from the start of a request's body until its answer; without requests refused before their body ends",
+            SOURCE);
+
+    public final Counter batches = counter(
+            "openwit_ingest_batches_total", "batches",
+            "Batches appended to the WAL",
+            TENANT, SIGNAL);
+    public final Counter walRows = counter(
+            "openwit_wal_rows_total", "rows",
+            "Rows appended to the short-term WAL, without duplicates");
+    public final Gauge walBytes = gauge(
+            "openwit_wal_bytes", "bytes",
+            "Bytes of the short-term WAL whose rows a follower still needs, and `processing.wal.max_bytes`; clients are"
+                    + " told to retry about a segment before the limit",
+            new Label("state", "`used` or `limit`"));
+    public final Counter walBytesWritten = counter(
+            "openwit_wal_bytes_written_total", "bytes",
+            "Bytes appended to the short-term WAL");
+    public final Counter walBytesPrewritten = counter(
+            "openwit_wal_bytes_prewritten_total", "bytes",
+            "Zero bytes written to prepare new segments");
+    public final Counter walHeadsBytesWritten = counter(
+            "openwit_wal_heads_bytes_written_total", "bytes",
+            "Bytes of heads files, which keep the fingerprints and headers of the short-term WAL without its rows");
+    public final Counter walRowsReadBytes = counter(
+            "openwit_wal_rows_read_bytes_total", "bytes",
+            "Bytes of rows that followers have read from the short-term WAL",
+            new Label("from", "`tail_cache` for the latest batches, which are in memory, or `file`"));
+    public final Counter archiveBytesWritten = counter(
+            "openwit_archive_bytes_written_total", "bytes",
+            "Bytes written to the archive");
+    public final Counter archiveBytesScrubbed = counter(
+            "openwit_archive_bytes_scrubbed_total", "bytes",
+            "Bytes of the archive that were checked in the background");
+    public final Counter archiveShippedBytes = counter(
+            "openwit_archive_shipped_bytes_total", "bytes", "Bytes of the packs that were put to `archive.url`");
+    public final Gauge archiveUnshippedBytes = gauge(
+            "openwit_archive_unshipped_bytes", "bytes",
+            "Bytes of archived batches that were not at `archive.url` after the last attempt to ship them");
+    public final Gauge archiveUnshippedSeconds = gauge(
+            "openwit_archive_unshipped_seconds", "seconds",
+            "Age of the oldest archived batch that was not at `archive.url` after the last attempt to ship it");
+    public final Counter deadLetterBytesScrubbed = counter(
+            "openwit_dead_letters_bytes_scrubbed_total", "bytes",
+            "Bytes of dead letters that were checked in the background");
+    public final Counter archiveBytesCompacted = counter(
+            "openwit_archive_bytes_compacted_total", "bytes",
+            "Bytes written to merge small archive files into large ones");
+    public final Counter handoffBytesSent = counter(
+            "openwit_handoff_bytes_sent_total", "bytes",
+            "Bytes of batches sent to storage",
+            ENDPOINT);
+    public final Counter handoffBatches = counter(
+            "openwit_handoff_batches_total", "batches",
+            "Events in the delivery of batches to storage",
+            ENDPOINT,
+            new Label("result",
+                    "`answered`, `resent`, `refused`, `failed` (became a dead letter), `lost` (damaged in the WAL) or"
+                            + " `unknown_answer`"));
+    public final Counter outputRows = counter(
+            "openwit_output_rows_total", "rows",
+            "Rows that an output has finished with",
+            OUTPUT,
+            SIGNAL,
+            new Label("result",
+                    "`sent` (the backend has taken them), `left_out` (by `signals`, `tenants` or `select`) or `refused`"
+                            + " (dead letters, and rows that a `partial_success` rejects)"));
+    public final Counter outputResentRows = counter(
+            "openwit_output_resent_rows_total", "rows",
+            "Rows that were sent again because their request got no answer; the backend may have them twice",
+            OUTPUT);
+    public final Counter outputRejectedRows = counter(
+            "openwit_output_rejected_rows_total", "rows",
+            "Rows that a backend has rejected in a `partial_success`",
+            OUTPUT);
+    public final Counter outputRequests = counter(
+            "openwit_output_requests_total", "requests",
+            "OTLP requests of an output that have ended",
+            OUTPUT,
+            new Label("result", "`taken`, `invalid`, `too_large`, `failed` or `unanswered`"));
+    public final Gauge outputInFlightBytes = gauge(
+            "openwit_output_in_flight_bytes", "bytes",
+            "Size of the OTLP requests that wait for their answer, before compression",
+            OUTPUT);
+    public final Counter outputGapBytes = counter(
+            "openwit_output_gap_bytes_total", "bytes",
+            "WAL bytes that an output has skipped",
+            OUTPUT);
+    public final Counter deadLetters = counter(
+            "openwit_dead_letters_total", "letters",
+            "Batches, records and requests kept as dead letters because content was rejected",
+            new Label("source", "as for the rows, or `handoff` or `output:NAME` for a batch"),
+            new Label("reason", "`unreadable` or `rejected` for input; `transfer`, `read` or `set-aside` for a batch"));
+    public final Counter deadLettersDropped = counter(
+            "openwit_dead_letters_dropped_total", "requests",
+            "Requests whose rejected rows were dropped because the dead letters were full",
+            SOURCE);
+    public final Histogram walWriteMillis = histogram(
+            "wal_write_latency_ms", "milliseconds",
+            "Milliseconds from the arrival of a batch at the WAL until it is durable")
+            .classicUpperBounds(0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10000)
+            .register(registry);
+    public final WalCopyMetrics walCopy = new WalCopyMetrics(this);
+    public final Histogram walForceSeconds = seconds(
+            "openwit_wal_force_seconds",
+            "Duration of one force (fsync) of the WAL");
+    public final Histogram stageSeconds = seconds(
+            "openwit_stage_seconds",
+            "Time that a request or a batch spends in a stage",
+            new Label("stage", "the name of a span"));
+    public final Counter spansSent = counter(
+            "openwit_spans_sent_total", "spans",
+            "Spans of this node that the tracing endpoint has taken");
+    public final Counter spansDropped = counter(
+            "openwit_spans_dropped_total", "spans",
+            "Spans of this node that have not reached the tracing endpoint",
+            new Label("reason", "`queue_full` or `export_failed`"));
+
+    public final Gauge followerLagBytes = gauge(
+            "openwit_follower_lag_bytes", "bytes",
+            "WAL bytes that a follower has not processed",
+            FOLLOWER);
+    public final Gauge followerLagRows = gauge(
+            "openwit_follower_lag_rows", "rows",
+            "Rows in the WAL that a follower has not processed, without duplicates",
+            FOLLOWER);
+    public final Gauge followerOldestSeconds = gauge(
+            "openwit_follower_oldest_seconds", "seconds",
+            "Time since the oldest row of a follower's backlog arrived in the WAL; 0 without a backlog",
+            FOLLOWER);
+    public final Counter followerRows = counter(
+            "openwit_follower_rows_total", "rows",
+            "Rows of the WAL that a follower has left behind, also those that it does not select or has skipped",
+            FOLLOWER);
+    public final Histogram followerLagSeconds = histogram(
+            "openwit_follower_lag_seconds", "seconds",
+            "Time from the arrival of a batch until a follower has processed it",
+            FOLLOWER)
+            .unit(Unit.SECONDS)
+            .classicUpperBounds(SECONDS)
+            .withExemplars()
+            .register(registry);
+    public final Counter walCorruptGroups = counter(
+            "openwit_wal_corrupt_groups_total", "groups",
+            "Corrupt groups found below the durable position of the WAL");
+    public final Counter walTailBytesDiscarded = counter(
+            "openwit_wal_tail_bytes_discarded_total", "bytes",
+            "Bytes of an incomplete last group that were discarded at start");
+    public final Gauge dedupEntries = gauge(
+            "openwit_dedup_entries", "fingerprints",
+            "Fingerprints in the dedup window",
+            WINDOW);
+    public final Counter dedupEvictedEarly = counter(
+            "openwit_dedup_evicted_early_total", "fingerprints",
+            "Fingerprints evicted before their time because the dedup window was full",
+            WINDOW);
+    public final Gauge dedupWindowSeconds = gauge(
+            "openwit_dedup_window_effective_seconds", "seconds",
+            "Age of the oldest fingerprint in the dedup window",
+            WINDOW);
+    public final Gauge unacknowledgedRequests = gauge(
+            "openwit_untold_requests", "requests",
+            "Requests that the gateway remembers because their rows may be stored although the client got no success");
+    public final Counter archiveGapBytes = counter(
+            "openwit_archive_gap_bytes_total", "bytes",
+            "WAL bytes that the archive had to skip");
+    public final Gauge memoryPermitsBytes = gauge(
+            "openwit_memory_permits_bytes", "bytes",
+            "Memory for requests that have no answer yet; requests are throttled at the limit",
+            new Label("state", "`used` or `limit`"));
+    public final Gauge diskReserveBytes = gauge(
+            "openwit_disk_reserve_bytes", "bytes",
+            "Space on the volume of the WAL",
+            new Label("state", "`usable` (free), `reserved` (must stay free) or `wal` (used by the WAL)"));
+    public final Gauge diskFreeBytes = gauge(
+            "openwit_disk_free_bytes", "bytes",
+            "Free space on the volume of the data directory");
+    public final Gauge walSyncOnWrite = gauge(
+            "openwit_wal_sync_on_write", "0 or 1",
+            "1 if rows are forced to the disk before they are acknowledged, otherwise 0");
+    public final Gauge walQueueBytes = gauge(
+            "openwit_wal_queue_bytes", "bytes",
+            "Bytes of batches that wait for the WAL writer");
+    public final Gauge openBatches = gauge(
+            "openwit_open_batches", "batches",
+            "Batches that the gateway is filling");
+    public final Counter bulkConnects = counter(
+            "openwit_bulk_connects_total", "attempts",
+            "Attempts to open a stream to an ingest node, by result",
+            NODE,
+            new Label("result", "`connected` or `failed`"));
+    public final Gauge bulkBytesInFlight = gauge(
+            "openwit_bulk_in_flight_bytes", "bytes",
+            "Bytes of batches sent to an ingest node and not answered yet",
+            NODE);
+    public final Counter reroutes = counter(
+            "openwit_reroutes_total", "batches",
+            "Batches that went to another ingest node than the one that knows the repeats of their rows, by reason",
+            new Label("reason", "`node_out` (that node takes no work), `no_answer` or `no_room`"));
+    public final Counter questions = counter(
+            "openwit_former_owner_questions_total", "questions",
+            "Questions to other ingest nodes whether they have rows of a batch, after resources may have moved",
+            new Label("result", "`answered`, or `unanswered`: retries of that node's rows are then stored again"));
+    public final Counter rowsFoundElsewhere = counter(
+            "openwit_former_owner_rows_total", "rows",
+            "Rows that another ingest node than their own has recognised as repeats");
+    public final Gauge routedNodes = gauge(
+            "openwit_routed_nodes", "nodes",
+            "Ingest nodes to which this gateway sends new rows");
+    public final Counter routingChanges = counter(
+            "openwit_routing_changes_total", "changes",
+            "Changes of the ingest nodes that take new rows. Repeats of rows from before a change may be stored again");
+    public final Gauge bulkQueuedBytes = gauge(
+            "openwit_bulk_queued_bytes", "bytes",
+            "Bytes of batches received from gateways and not answered yet");
+    public final Gauge alarms = gauge(
+            "openwit_alarm", "0 or 1",
+            "1 while the alarm stands, otherwise 0; an alarm with a thread or a node in its name is absent until it is"
+                    + " first raised",
+            new Label("alarm", "the name of an alarm"));
+
+    public final Gauge memoryLimitBytes = gauge(
+            "openwit_memory_limit_bytes", "bytes",
+            "Memory that the plan of the process gives to each of its parts",
+            new Label(
+                    "part",
+                    "`heap`, `jvm`, `buffers`, `arriving`, `kafka`, `postgres`, `sql`, `lake`, `dedup`, `aot`"
+                            + " or `tail_cache`"));
+
+    public final Counter loopSeconds = counter(
+            "openwit_loop_seconds_total", "seconds",
+            "Time of a loop's thread, by state; the states add up to the time for which the loop has run",
+            new Label("loop", "the name of the thread, such as `gateway-1`, `wal-writer`, `handoff` or `output:NAME`"),
+            new Label("state",
+                    "`busy`, `idle` (has no work) or `blocked` (has work, but waits for the next stage, for room or"
+                            + " for a retry)"));
+
+    public final Counter auditEvents = counter(
+            "openwit_audit_events_total", "events",
+            "Events of the audit file",
+            new Label("event",
+                    "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded`, `file_refused`,"
+                            + " `drain_ordered`, `undrain_ordered`, `lake_import_ordered`, `lake_repair_ordered`,"
+                            + " `erasure_ordered` or `erasure_finished`"));
+    public final Counter auditDropped = counter(
+            "openwit_audit_dropped_total", "events",
+            "Events without a line of their own in the audit file, because of a flood");
+
+    public final Gauge nodesHealthy = gauge(
+            "openwit_nodes_healthy_total", "nodes",
+            "Members of the cluster that are alive, as this node sees it; a standalone node counts for several roles",
+            new Label("role", "`gateway`, `ingest`, `storage` or `control`"));
+    public final Counter gossipRefused = counter(
+            "openwit_gossip_refused_total", "packets",
+            "Packets to the gossip port that came from no member",
+            new Label("reason", "`malformed`, `flood`, `secret`, `clock`, `repeated` or `misdirected`"));
+
+    public final Gauge controlLeading = gauge(
+            "openwit_control_leading", "0 or 1",
+            "1 while this node leads the control plane, otherwise 0");
+    public final Gauge nodesLeftOut = gauge(
+            "openwit_nodes_left_out", "nodes",
+            "Nodes that get no new work by the plan of the control plane; only its leader has this metric",
+            new Label("reason", "`draining` or `overloaded`"));
+
+    public final Counter storageBatches = counter(
+            "openwit_storage_batches_total", "batches",
+            "Batches answered by storage, by result",
+            SIGNAL,
+            new Label("result",
+                    "`stored`, `again` (had it already), `other-node` (had it from another node), `stale-sender`,"
+                            + " `dropped` (of a dropped day), `erased` (accepted before an erasure of its tenant),"
+                            + " `unavailable` or `refused`"));
+    public final Counter storageRows = counter(
+            "openwit_storage_rows_total", "rows",
+            "Rows stored",
+            SIGNAL);
+    public final Counter storageBytesWritten = counter(
+            "openwit_storage_bytes_written_total", "bytes",
+            "Bytes written by storage",
+            new Label("kind", "`landing`, `parquet` or `compacted`"));
+    public final Counter storageForces = counter(
+            "openwit_storage_forces_total", "forces",
+            "Forces of received batches to the disk; one can cover several batches");
+    public final Gauge storagePendingRows = gauge(
+            "openwit_storage_pending_rows", "rows",
+            "Rows on the disk that are not yet in Parquet files");
+    public final Gauge storagePendingBatches = gauge(
+            "openwit_storage_pending_batches", "batches",
+            "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
+    public final Gauge storagePendingSeconds = gauge(
+            "openwit_storage_pending_seconds", "seconds",
+            "Age of the oldest landing file that is not yet in Parquet files");
+    public final LakeMetrics lake = new LakeMetrics(this);
+    public final Gauge storageCopiesInMemory = gauge(
+            "openwit_storage_copies_in_memory_bytes", "bytes",
+            "Copies of landed rows that queries read from memory, because the disk is full");
+    public final Gauge storageParquetFiles = gauge(
+            "openwit_storage_parquet_files", "files",
+            "Parquet files on the disk of storage that queries read; those of a lake are not counted");
+    public final Gauge storageBytes = gauge(
+            "openwit_storage_bytes", "bytes",
+            "Size of the files on the disk that queries read; the size limits apply to those of the kind `parquet`",
+            new Label("kind", "`landing` or `parquet`"));
+    public final Gauge storageTenantBytes = gauge(
+            "openwit_storage_tenant_bytes", "bytes",
+            "Size of a tenant's Parquet files on the disk of storage",
+            new Label("tenant", "the name of one of the 1,000 largest tenants"));
+    public final Gauge storageFreeBytes = gauge(
+            "openwit_storage_free_bytes", "bytes",
+            "Free space on the volume of storage");
+    public final Gauge storageFullInSeconds = gauge(
+            "openwit_storage_full_in_seconds", "seconds",
+            "Forecast of the time until storage fills its volume; infinite for three hours after a start, and if"
+                    + " retention stops the growth first");
+    public final Counter storageDroppedFiles = counter(
+            "openwit_storage_dropped_files_total", "files",
+            "Parquet files that retention has dropped",
+            DROP_REASON);
+    public final Counter storageDroppedBytes = counter(
+            "openwit_storage_dropped_bytes_total", "bytes",
+            "Bytes of the Parquet files that retention has dropped",
+            DROP_REASON);
+    public final Gauge storageLeavingFiles = gauge(
+            "openwit_storage_leaving_files", "files",
+            "Replaced or dropped Parquet files that wait for the end of a query");
+    public final Gauge storageCachedFiles = gauge(
+            "openwit_storage_cached_files", "files",
+            "Parquet files whose metadata is in memory");
+    public final Gauge storageGaps = gauge(
+            "openwit_storage_gaps", "files",
+            "Damaged files of storage whose rows are neither restored nor given up");
+    public final Counter storageScrubBytes = counter(
+            "openwit_storage_scrub_bytes_total", "bytes",
+            "Bytes of Parquet files that the scrub has found intact");
+    public final Counter storageScrubPasses = counter(
+            "openwit_storage_scrub_passes_total", "passes",
+            "Passes of the scrub over all files of storage");
+
+    public final Counter queries = counter(
+            "openwit_queries_total", "queries",
+            "SQL queries that have ended",
+            new Label("result",
+                    "`ok`, `invalid`, `forbidden`, `too_large` (time, memory or rows), `busy` (too many queries),"
+                            + " `failed` (in storage) or `aborted` (the answer could not be written)"));
+    public final Histogram querySeconds = seconds(
+            "openwit_query_seconds",
+            "Duration of an SQL query, with its wait for other queries and the writing of its answer");
+    public final Gauge queriesRunning = gauge(
+            "openwit_queries_running", "queries",
+            "SQL queries that run, without those that wait for their turn");
+
+    public final Gauge kafkaPartitions = gauge(
+            "openwit_kafka_partitions", "partitions",
+            "Kafka partitions that are assigned to this node");
+    public final Gauge kafkaLag = gauge(
+            "openwit_kafka_lag_records", "records",
+            "Records of a partition that are neither in the WAL nor in the dead letters yet",
+            TOPIC,
+            new Label("partition", "its number"));
+    public final Counter kafkaRecords = counter(
+            "openwit_kafka_records_total", "records",
+            "Kafka records, by result",
+            TOPIC,
+            new Label("result", "`accepted`, `empty` or `dead_letter`"));
+    public final Counter kafkaRecordsLost = counter(
+            "openwit_kafka_records_lost_total", "records",
+            "Records that Kafka deleted or damaged before they were read",
+            TOPIC);
+    public final Counter kafkaPauses = counter(
+            "openwit_kafka_pauses_total", "pauses",
+            "Pauses of a partition before it is read again or from another offset",
+            TOPIC);
+    public final Counter kafkaRebalances = counter(
+            "openwit_kafka_rebalances_total", "rebalances",
+            "Rebalances that assigned partitions to this node or revoked them");
+    public final Histogram kafkaCommitSeconds = seconds(
+            "openwit_kafka_commit_seconds",
+            "Duration of a commit of offsets");
+
+    public final Info buildInfo = info(
+            "openwit_build_info",
+            "The release and the role of the node",
+            new Label("version", "as `openwit --version` prints it"),
+            new Label("role", "`deployment.role`"));
+
+    /// Declares the metrics of the JVM and the process, under the names that Prometheus's clients give them.
+    public Metrics() {
+        memory("jvm_memory_used_bytes", "Memory of the JVM in use", Figure.HEAP_USED, Figure.NON_HEAP_USED);
+        memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system",
+                Figure.HEAP_COMMITTED, Figure.NON_HEAP_COMMITTED);
+        memory("jvm_memory_max_bytes", "Most memory that the JVM may take; -1 without a limit",
+                Figure.HEAP_MAX, Figure.NON_HEAP_MAX);
+        collections("jvm_gc_collection_seconds", "Time in garbage collections");
+        figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones", Figure.THREADS);
+        cpu("process_cpu_seconds_total", "CPU time of the process, without that of the embedded Postgres");
+        figure("process_resident_memory_bytes", "bytes", "Resident memory of the process", Figure.RESIDENT_BYTES);
+        figure("process_open_fds", "files", "Open files and sockets", Figure.OPEN_FILES);
+        figure("process_max_fds", "files", "Limit for open files and sockets", Figure.MAX_FILES);
+        figure("process_start_time_seconds", "seconds", "Start of the JVM, since 1970", Figure.START_SECONDS);
+    }
+
+    /// The value of the label `tenant`: the tenant's name, or a common value after the first [#MAX_TENANTS] tenants.
+    public String tenant(TenantId tenant) {
+        // Read first, so that a tenant never gets both values: its rows would then begin and end in different series.
+        boolean isFull = hasAllTenants;
+        String name = tenant.value();
+        if (tenants.contains(name)) {
+            return name;
+        }
+        return !isFull && admit(name) ? name : OTHER_TENANTS;
+    }
+
+    private boolean admit(String name) {
+        synchronized (tenants) {
+            if (!hasAllTenants) {
+                tenants.add(name);
+                hasAllTenants = tenants.size() == MAX_TENANTS;
+            }
+            return tenants.contains(name);
+        }
+    }
+
+    /// Counts a request that is refused as a whole.
+    ///
+    /// @param tenant null if the request is refused before its tenant is known
+    public void requestRefused(String source, @Nullable TenantId tenant, String reason) {
+        requestsRefused.labelValues(source, reason).inc();
+        if (tenant != null) {
+            tenantRequestsRefused.labelValues(tenant(tenant), reason).inc();
+        }
+    }
+
+    /// Registers code that sets metrics from the present state of a component. It must not wait for a disk or a peer.
+    public void sample(Runnable sampler) {
+        synchronized (samplers) {
+            samplers.add(sampler);
+        }
+    }
+
+    /// Brings the sampled metrics up to date: backlogs, loops and rows in flight. Call it before reading them.
+    public void refresh() {
+        synchronized (samplers) {
+            balances.sample();
+            samplers.forEach(Runnable::run);
+        }
+    }
+
+    /// The present values of all metrics.
+    public MetricSnapshots scrape() {
+        refresh();
+        return registry.scrape();
+    }
+
+    /// All metrics, in the order in which this class declares them.
+    public List<Definition> definitions() {
+        return List.copyOf(definitions);
+    }
+
+    /// Creates a counter. The library removes `_total` from the name and adds it again in the output.
+    Counter counter(String name, String unit, String help, Label... labels) {
+        String[] labelNames = define(name, "counter", unit, help, labels);
+        return Counter.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
+    }
+
+    Gauge gauge(String name, String unit, String help, Label... labels) {
+        String[] labelNames = define(name, "gauge", unit, help, labels);
+        return Gauge.builder().name(name).help(help).labelNames(labelNames).withoutExemplars().register(registry);
+    }
+
+    Histogram seconds(String name, String help, Label... labels) {
+        return histogram(name, "seconds", help, labels)
+                .unit(Unit.SECONDS)
+                .classicUpperBounds(SECONDS)
+                .register(registry);
+    }
+
+    private Histogram.Builder histogram(String name, String unit, String help, Label... labels) {
+        String[] labelNames = define(name, "histogram", unit, help, labels);
+        return Histogram.builder().name(name).help(help).labelNames(labelNames).classicOnly().withoutExemplars();
+    }
+
+    private Info info(String name, String help, Label... labels) {
+        String[] labelNames = define(name, "gauge", "always 1", help, labels);
+        return Info.builder().name(name).help(help).labelNames(labelNames).register(registry);
+    }
+
+    private void figure(String name, String unit, String help, Figure figure) {
+        define(name, "gauge", unit, help);
+        GaugeWithCallback.builder().name(name).help(help)
+                .callback(series -> series.call(JvmReadings.read(figure)))
+                .register(registry);
+    }
+
+    private void memory(String name, String help, Figure heap, Figure nonHeap) {
+        String[] labelNames = define(name, "gauge", "bytes", help, new Label("area", "`heap` or `nonheap`"));
+        GaugeWithCallback.builder().name(name).help(help).labelNames(labelNames)
+                .callback(series -> {
+                    series.call(JvmReadings.read(heap), "heap");
+                    series.call(JvmReadings.read(nonHeap), "nonheap");
+                })
+                .register(registry);
+    }
+
+    private void cpu(String name, String help) {
+        define(name, "counter", "seconds", help);
+        CounterWithCallback.builder().name(name).help(help)
+                .callback(series -> series.call(JvmReadings.read(Figure.CPU_SECONDS)))
+                .register(registry);
+    }
+
+    private void collections(String name, String help) {
+        String[] labelNames = define(name, "summary", "seconds", help, new Label("gc", "the name of the collector"));
+        SummaryWithCallback.builder().name(name).help(help).labelNames(labelNames)
+                .callback(JvmReadings::collections)
+                .register(registry);
+    }
+
+    /// Notes the definition of a metric, and returns the names of its labels.
+    private String[] define(String name, String type, String unit, String help, Label... labels) {
+        definitions.add(new Definition(name, type, unit, help, List.of(labels)));
+        return Arrays.stream(labels).map(Label::name).toArray(String[]::new);
+    }
+}

@@ -1,0 +1,92 @@
+package io.openwit.base.telemetry;
+
+import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.api.common.Attributes;
+import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
+import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporterBuilder;
+import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.resources.Resource;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.samplers.Sampler;
+import io.openwit.base.model.NodeId;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509TrustManager;
+
+/// Sends the spans of this process by OTLP/HTTP.
+public final class SpanExport implements AutoCloseable {
+    /// Limits the spans that wait to be sent. Further spans are dropped, so that tracing never slows requests down.
+    private static final int MAX_QUEUE = 8192;
+
+    private static final Duration EXPORT_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
+
+    /// The field keeps the logger, and with it the filter, from being collected.
+    private static final Logger EXPORTER_LOG = Logger.getLogger("io.opentelemetry.exporter.otlp.internal.HttpExporter");
+
+    private static final String BACKENDS_WORDS = " Error message:";
+
+    private final OpenTelemetrySdk sdk;
+
+    /// Where spans go.
+    ///
+    /// @param url `http://host:4318` and `http://host:4318/v1/traces` mean the same
+    /// @param token asked for each request
+    /// @param trust empty for the CAs of the JVM
+    public record Backend(String url, Optional<Supplier<String>> token, Optional<Trust> trust) {}
+
+    /// @param context checks servers with `check`
+    public record Trust(SSLContext context, X509TrustManager check) {}
+
+    /// Switches the tracing of `telemetry` on.
+    ///
+    /// @param ratio the share of the requests that are traced, 0 to 1; empty for a [TraceBudget]
+    public SpanExport(Backend backend, NodeId node, Optional<Double> ratio, Telemetry telemetry) {
+        OtlpHttpSpanExporterBuilder exporter = OtlpHttpSpanExporter.builder()
+                .setEndpoint(tracesUrl(backend.url))
+                .setTimeout(EXPORT_TIMEOUT)
+                .addHeader(Spans.OWN_HEADER, "1");
+        backend.token.ifPresent(token -> {
+            exporter.setHeaders(() -> Map.of("Authorization", "Bearer " + token.get()));
+            EXPORTER_LOG.setFilter(SpanExport::cutBackendsWords);
+        });
+        backend.trust.ifPresent(trust -> exporter.setSslContext(trust.context, trust.check));
+        SdkTracerProvider provider = SdkTracerProvider.builder()
+                .setResource(Resource.create(Attributes.of(
+                        AttributeKey.stringKey("service.name"), "openwit",
+                        AttributeKey.stringKey("service.instance.id"), node.value())))
+                .setSampler(Sampler.alwaysOn()) // Spans starts only the spans that it has sampled.
+                .setIdGenerator(Spans.IDS)
+                .addSpanProcessor(new SpanQueue(exporter.build(), MAX_QUEUE, EXPORT_TIMEOUT, telemetry.metrics()))
+                .build();
+        sdk = OpenTelemetrySdk.builder().setTracerProvider(provider).build();
+        Spans spans = telemetry.spans();
+        ratio.ifPresentOrElse(share -> spans.sendTo(sdk, share), () -> spans.sendWithinBudgetTo(sdk));
+    }
+
+    private static String tracesUrl(String endpoint) {
+        String base = endpoint.endsWith("/") ? endpoint.substring(0, endpoint.length() - 1) : endpoint;
+        return base.endsWith("/v1/traces") ? base : base + "/v1/traces";
+    }
+
+    /// The library logs the text of a refusal, in which a backend may repeat the token. The status code stays.
+    private static boolean cutBackendsWords(LogRecord line) {
+        int words = String.valueOf(line.getMessage()).indexOf(BACKENDS_WORDS);
+        if (words >= 0) {
+            line.setMessage(line.getMessage().substring(0, words));
+        }
+        return true;
+    }
+
+    /// Sends the waiting spans. Gives up after [#CLOSE_LIMIT].
+    @Override
+    public void close() {
+        sdk.shutdown().join(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+}

@@ -1,0 +1,84 @@
+package io.openwit.base.telemetry;
+
+import io.openwit.base.model.MemberRole;
+import java.util.List;
+import java.util.Locale;
+
+/// A stage in the processing of a request or a batch. Its name is the value of the label `stage`, and the name of a
+/// span. `docs/reference/spans.md` is generated from this list.
+public enum Stage {
+    AUTHENTICATE(
+            MemberRole.GATEWAY,
+            "Checks the token or the certificate of a request. Fails if the client is refused.",
+            SpanAttribute.TENANT),
+    DECODE(
+            MemberRole.GATEWAY,
+            "Decodes and checks the body of a request, and appends its rows to open batches.",
+            SpanAttribute.TENANT, SpanAttribute.BYTES),
+    BATCH(
+            MemberRole.GATEWAY,
+            "From the first row of a batch until the batch is sealed.",
+            SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.SIGNAL, SpanAttribute.ROWS,
+            SpanAttribute.REQUESTS),
+    APPEND(
+            MemberRole.INGEST,
+            "From the arrival of a batch at the ingest node until its outcome is known. Fails unless the batch is"
+                    + " accepted.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.ROWS),
+    FORCE(
+            MemberRole.INGEST,
+            "One force (fsync) of the WAL. Each traced batch in it gets this span.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCHES),
+    COPY(
+            MemberRole.INGEST,
+            "From a force until the copy of the WAL has its batches; only with `processing.wal.copy.url`. Each traced"
+                    + " batch in it gets this span.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN),
+    PLAN(
+            MemberRole.INGEST,
+            "The handoff turns a batch of the WAL into Flight messages, without its duplicate rows.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL),
+    TRANSFER(
+            MemberRole.INGEST,
+            "From sending a batch to storage until storage has answered.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL, SpanAttribute.BYTES),
+    FORWARD(
+            MemberRole.INGEST,
+            "From sending a request to an OTLP output until its answer. Each traced batch in it gets this span.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL, SpanAttribute.BYTES),
+    STORE(
+            MemberRole.STORAGE,
+            "From the arrival of a batch at storage until it is on the disk.",
+            SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCH);
+
+    private final String label = name().toLowerCase(Locale.ROOT);
+    private final MemberRole role;
+    private final String meaning;
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+    private final List<SpanAttribute> attributes;
+
+    Stage(MemberRole role, String meaning, SpanAttribute... attributes) {
+        this.role = role;
+        this.meaning = meaning;
+        this.attributes = List.of(attributes);
+    }
+
+    public String label() {
+        return label;
+    }
+
+    /// The part of a node that runs this stage.
+    public MemberRole role() {
+        return role;
+    }
+
+    public String meaning() {
+        return meaning;
+    }
+
+    /// The attributes that its span may have.
+    public List<SpanAttribute> attributes() {
+        return attributes;
+    }
+}

@@ -1,0 +1,224 @@
+package io.openwit.base.tls;
+
+import io.grpc.util.AdvancedTlsX509KeyManager;
+import io.grpc.util.AdvancedTlsX509TrustManager;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ServerTls.ClientCertificates;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509TrustManager;
+
+/// The certificates of this process. Their files are read again when they change, and an alarm is raised before a
+/// certificate ends. Doors with the same files share them. Clients whose certificates have ended, or whose CA has been
+/// removed, lose their sessions and their connections.
+///
+/// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
+public final class Certificates implements Stepper {
+    /// Interval at which doors with CAs forget their sessions, and check the certificates of their open connections.
+    static final long RECHECK_NANOS = 10_000_000_000L;
+
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Wakeup wakeup = new Wakeup();
+    private final Map<List<Path>, Shown> shown = new HashMap<>();
+    private final Map<Path, Trusted> trusted = new HashMap<>();
+    private final Set<Shown> shownAsClient = new HashSet<>();
+    private final List<CheckingDoor> checkingDoors = new ArrayList<>();
+    private long recheckedNanos;
+
+    /// A certificate with its key, and what shows it in handshakes.
+    private record Shown(Path file, ReloadedFiles<Identity> files, AdvancedTlsX509KeyManager keys) {}
+
+    /// The CAs of a file, and what checks certificates with them.
+    private record Trusted(ReloadedFiles<List<X509Certificate>> files, AdvancedTlsX509TrustManager check) {}
+
+    /// A door that asks its clients for certificates.
+    private record CheckingDoor(ForgetfulContext sessions, CertifiedClients clients) {}
+
+    public Certificates(Clocks clocks, Telemetry telemetry) {
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        recheckedNanos = clocks.monotonicNanos();
+    }
+
+    /// The TLS of a door.
+    ///
+    /// @param clients what the door does about certificates of its clients, if the files name a CA
+    /// @throws MistakenFileException the files have mistakes
+    public ServerTls server(TlsFiles files, ClientCertificates clients) throws MistakenFileException {
+        Optional<AdvancedTlsX509KeyManager> keys = keys(files);
+        Optional<Trusted> trust = trust(files);
+        Supplier<SSLContext> contexts = () -> ClientTls.context(keys, trust.map(Trusted::check));
+        if (trust.isEmpty()) {
+            return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertifiedClients(List::of, clocks));
+        }
+        CheckingDoor door = new CheckingDoor(
+                new ForgetfulContext(contexts), new CertifiedClients(trust.get().files()::current, clocks));
+        checkingDoors.add(door);
+        return new ServerTls(door.sessions().context(), clients, door.clients());
+    }
+
+    /// The TLS of a client.
+    ///
+    /// @throws MistakenFileException the files have mistakes
+    public ClientTls client(TlsFiles files) throws MistakenFileException {
+        if (files.certificate().isPresent()) {
+            shownAsClient.add(shown(files));
+        }
+        return new ClientTls(ClientTls.context(keys(files), trust(files).map(Trusted::check)));
+    }
+
+    /// The check of servers that [#client] uses, for a library that asks for it. Empty if the files name no CA.
+    ///
+    /// @throws MistakenFileException the files have mistakes
+    public Optional<X509TrustManager> trustManager(TlsFiles files) throws MistakenFileException {
+        return trust(files).map(Trusted::check);
+    }
+
+    private Optional<AdvancedTlsX509KeyManager> keys(TlsFiles files) throws MistakenFileException {
+        return files.certificate().isPresent() ? Optional.of(shown(files).keys()) : Optional.empty();
+    }
+
+    private Shown shown(TlsFiles files) throws MistakenFileException {
+        Path certificate = files.certificate().orElseThrow();
+        List<Path> both = List.of(certificate, files.key().orElseThrow());
+        Shown known = shown.get(both);
+        if (known == null) {
+            ReloadedFiles<Identity> opened = ReloadedFiles.open(
+                    Alarm.CERTIFICATE_FILE,
+                    both,
+                    (contents, _) -> Identity.of(
+                            () -> new PemFile(both.get(0), contents.get(0)),
+                            () -> new PemFile(both.get(1), contents.get(1))),
+                    clocks,
+                    telemetry);
+            known = new Shown(certificate, opened, keys(opened.current()));
+            shown.put(both, known);
+            watch(known);
+        }
+        return known;
+    }
+
+    private Optional<Trusted> trust(TlsFiles files) throws MistakenFileException {
+        if (files.authorities().isEmpty()) {
+            return Optional.empty();
+        }
+        Path file = files.authorities().get();
+        Trusted known = trusted.get(file);
+        if (known == null) {
+            ReloadedFiles<List<X509Certificate>> opened = ReloadedFiles.open(
+                    Alarm.CERTIFICATE_FILE,
+                    List.of(file),
+                    (contents, _) -> new PemFile(file, contents.getFirst()).certificates(),
+                    clocks,
+                    telemetry);
+            known = new Trusted(opened, check(opened.current()));
+            trusted.put(file, known);
+        }
+        return Optional.of(known);
+    }
+
+    /// Shows a certificate in handshakes.
+    static AdvancedTlsX509KeyManager keys(Identity identity) {
+        AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
+        show(identity, keys);
+        return keys;
+    }
+
+    private static void show(Identity identity, AdvancedTlsX509KeyManager keys) {
+        keys.updateIdentityCredentials(identity.key(), identity.chain().certificates().toArray(X509Certificate[]::new));
+    }
+
+    /// Checks the certificates of the other side with these CAs, and the name of a server.
+    static AdvancedTlsX509TrustManager check(List<X509Certificate> authorities) {
+        try {
+            AdvancedTlsX509TrustManager check = AdvancedTlsX509TrustManager.newBuilder().build();
+            trust(authorities, check);
+            return check;
+        } catch (CertificateException e) {
+            throw new IllegalStateException("a check without CAs cannot fail to be made", e);
+        }
+    }
+
+    private static void trust(List<X509Certificate> authorities, AdvancedTlsX509TrustManager check) {
+        try {
+            check.updateTrustCredentials(authorities.toArray(X509Certificate[]::new));
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalStateException("the JDK refuses a CA that it has read: " + e.getMessage(), e);
+        }
+    }
+
+    /// Takes over files that have changed, and checks the clients again if that is due.
+    @Override
+    public boolean step() {
+        boolean changed = false;
+        for (Shown each : shown.values()) {
+            Identity before = each.files().current();
+            changed |= each.files().step();
+            if (!each.files().current().equals(before)) {
+                show(each.files().current(), each.keys());
+            }
+            watch(each);
+        }
+        boolean isDue = clocks.monotonicNanos() - recheckedNanos >= RECHECK_NANOS;
+        for (Trusted each : trusted.values()) {
+            List<X509Certificate> before = each.files().current();
+            changed |= each.files().step();
+            if (!each.files().current().equals(before)) {
+                trust(each.files().current(), each.check());
+                isDue = true;
+            }
+        }
+        if (isDue) {
+            recheckClients();
+        }
+        return changed;
+    }
+
+    private void watch(Shown each) {
+        CertificateChain chain = each.files().current().chain();
+        alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));
+        if (shownAsClient.contains(each)) {
+            alarm(Alarm.CERTIFICATE_USAGE, each.file(), chain.unfitForClients());
+        }
+    }
+
+    private void alarm(Alarm alarm, Path file, Optional<String> finding) {
+        finding.ifPresentOrElse(
+                words -> telemetry.alarms().raise(alarm, file.toString(), file + ": " + words),
+                () -> telemetry.alarms().clear(alarm, file.toString()));
+    }
+
+    private void recheckClients() {
+        recheckedNanos = clocks.monotonicNanos();
+        for (CheckingDoor door : checkingDoors) {
+            // The sessions go first, so that a client that connects again shows the certificate that it has by then.
+            door.sessions().forgetSessions();
+            door.clients().dismissInvalid();
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(Math.min(maxNanos, ReloadedFiles.CHECK_NANOS));
+    }
+}

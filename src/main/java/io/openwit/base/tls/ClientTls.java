@@ -1,0 +1,101 @@
+package io.openwit.base.tls;
+
+import io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.openwit.base.reload.MistakenFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
+
+/// The TLS of one client. The server's certificate has to name the host that the client connects to. Thread-safe.
+///
+/// @param context takes new certificates over by itself if [Certificates] has made it
+public record ClientTls(SSLContext context) {
+    static final ApplicationProtocolConfig HTTP2 = new ApplicationProtocolConfig(
+            Protocol.ALPN,
+            SelectorFailureBehavior.NO_ADVERTISE,
+            SelectedListenerFailureBehavior.ACCEPT,
+            ApplicationProtocolNames.HTTP_2);
+
+    /// Limits how long a server keeps a session for resumption. The JDK does not apply it to tickets of TLS 1.3.
+    private static final int SESSION_SECONDS = 600;
+
+    /// Reads the files once, for a command.
+    ///
+    /// @throws MistakenFileException the files have mistakes
+    public static ClientTls of(TlsFiles files) throws MistakenFileException {
+        List<String> mistakes = files.mistakes();
+        if (!mistakes.isEmpty()) {
+            throw new MistakenFileException(mistakes);
+        }
+        return new ClientTls(context(
+                files.identity().map(Certificates::keys), files.trusted().map(Certificates::check)));
+    }
+
+    /// For a command on the machine of a node: trusts only the node's own certificate, whatever names it has.
+    ///
+    /// @param certificate the file from which the node reads its certificate
+    /// @param own the certificate and key to show, if any
+    /// @throws MistakenFileException the files have mistakes
+    public static ClientTls pinned(Path certificate, TlsFiles own) throws MistakenFileException {
+        return new ClientTls(context(
+                own.identity().map(Certificates::keys),
+                Optional.of(new PinnedCertificates(PemFile.read(certificate).certificates()))));
+    }
+
+    /// Trusts the CAs of the JVM, and shows no certificate.
+    public static ClientTls ofJvm() {
+        return new ClientTls(context(Optional.empty(), Optional.empty()));
+    }
+
+    /// For one connection of an HTTP/1.1 client.
+    ///
+    /// @param host the name or address that the server's certificate must have
+    public SSLEngine forHttp(String host, int port) {
+        SSLEngine engine = context.createSSLEngine(host, port);
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setProtocols(ServerTls.PROTOCOLS);
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        parameters.setApplicationProtocols(new String[] {ApplicationProtocolNames.HTTP_1_1});
+        engine.setSSLParameters(parameters);
+        return engine;
+    }
+
+    /// For a gRPC client.
+    public SslContext forGrpc() {
+        return new JdkSslContext(
+                context, true, Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE, HTTP2, ClientAuth.NONE,
+                ServerTls.PROTOCOLS, false);
+    }
+
+    /// @param keys empty to show no certificate
+    /// @param trust empty for the CAs of the JVM
+    static SSLContext context(Optional<? extends KeyManager> keys, Optional<? extends TrustManager> trust) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(
+                    keys.map(some -> new KeyManager[] {some}).orElse(null),
+                    trust.map(some -> new TrustManager[] {some}).orElse(null),
+                    null);
+            context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("TLS cannot be used: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.openwit.base.tls;
+
+import io.openwit.base.reload.MistakenFileException;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// What one side of a connection shows to the other: a certificate, those that signed it, and its private key.
+record Identity(CertificateChain chain, PrivateKey key) {
+    /// Reads both files even if the first has a mistake.
+    ///
+    /// @throws MistakenFileException a file has a mistake, or the key belongs to no certificate
+    static Identity of(PemFile.Source certificates, PemFile.Source key) throws MistakenFileException {
+        List<String> mistakes = new ArrayList<>();
+        Optional<PemFile> certificateFile = opened(certificates, mistakes);
+        Optional<PemFile> keyFile = opened(key, mistakes);
+        List<X509Certificate> found = new ArrayList<>();
+        Optional<PrivateKey> ownKey = Optional.empty();
+        try {
+            if (certificateFile.isPresent()) {
+                found.addAll(certificateFile.get().certificates());
+            }
+        } catch (MistakenFileException e) {
+            mistakes.addAll(e.mistakes());
+        }
+        try {
+            if (keyFile.isPresent()) {
+                ownKey = Optional.of(keyFile.get().privateKey());
+            }
+        } catch (MistakenFileException e) {
+            mistakes.addAll(e.mistakes());
+        }
+        if (!mistakes.isEmpty()) {
+            throw new MistakenFileException(mistakes);
+        }
+        PrivateKey present = ownKey.orElseThrow();
+        X509Certificate own = CertificateChain.best(
+                found.stream().filter(certificate -> belongs(present, certificate.getPublicKey())))
+                .orElseThrow(() -> new MistakenFileException(keyFile.orElseThrow().file()
+                        + ": the key does not belong to the certificate in " + certificateFile.orElseThrow().file()));
+        return new Identity(CertificateChain.of(own, found), present);
+    }
+
+    private static Optional<PemFile> opened(PemFile.Source source, List<String> mistakes) {
+        try {
+            return Optional.of(source.open());
+        } catch (MistakenFileException e) {
+            mistakes.addAll(e.mistakes());
+            return Optional.empty();
+        }
+    }
+
+    /// Whether the two keys are a pair.
+    private static boolean belongs(PrivateKey key, PublicKey certified) {
+        if (key instanceof RSAKey own && certified instanceof RSAKey other) {
+            return own.getModulus().equals(other.getModulus());
+        }
+        if (!key.getAlgorithm().equals(certified.getAlgorithm())) {
+            return false;
+        }
+        try {
+            Signature signature = Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "EdDSA");
+            byte[] text = {1, 2, 3};
+            signature.initSign(key);
+            signature.update(text);
+            byte[] signed = signature.sign();
+            signature.initVerify(certified);
+            signature.update(text);
+            return signature.verify(signed);
+        } catch (GeneralSecurityException e) {
+            return false; // such as keys of two curves
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.openwit.base.tls;
+
+import io.grpc.ServerCredentials;
+import io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.openwit.base.telemetry.Audit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.security.auth.x500.X500Principal;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+
+/// The TLS of one door. Thread-safe.
+public final class ServerTls {
+    static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    private static final ApplicationProtocolConfig HTTP = new ApplicationProtocolConfig(
+            Protocol.ALPN,
+            SelectorFailureBehavior.NO_ADVERTISE,
+            SelectedListenerFailureBehavior.ACCEPT,
+            ApplicationProtocolNames.HTTP_2,
+            ApplicationProtocolNames.HTTP_1_1);
+
+    /// Ciphers with SHA-1 or without forward secrecy, which Jetty refuses on the admin port, too.
+    private static final Pattern WEAK_CIPHERS = Pattern.compile("(TLS_RSA|SSL)_.*|.*_(MD5|SHA)|.*_(NULL|anon)_.*");
+
+    static {
+        // A second handshake of TLS 1.2 could replace a certificate that the door has checked. Netty has no setting for
+        // this, and the JDK reads the property at the first handshake of a server.
+        System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+    }
+
+    /// Under this name a connection keeps what [#clientName] has found.
+    private static final String NAME = "openwit.client-name";
+
+    private final SSLContext context;
+    private final ClientCertificates clients;
+    private final CertifiedClients certified;
+
+    /// What a door does about certificates of its clients. A certificate of an unknown CA always ends the handshake.
+    public enum ClientCertificates {
+        /// The door does not ask for one.
+        UNUSED,
+        /// A client may have one.
+        ASKED,
+        /// A client without one cannot connect.
+        DEMANDED
+    }
+
+    private record Found(Optional<String> name) {}
+
+    /// @param context takes new certificates over by itself
+    ServerTls(SSLContext context, ClientCertificates clients, CertifiedClients certified) {
+        this.context = context;
+        this.clients = clients;
+        this.certified = certified;
+    }
+
+    SSLContext context() {
+        return context;
+    }
+
+    ClientCertificates clients() {
+        return clients;
+    }
+
+    /// For a gRPC server.
+    ///
+    /// @param door the name of the door in the audit file, which gets the refused handshakes
+    public ServerCredentials forGrpc(String door, Audit audit) {
+        return WatchedGrpcTls.of(
+                netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2), new Handshakes(door, audit, certified));
+    }
+
+    /// For a Netty server of HTTP/1.1 and HTTP/2.
+    ///
+    /// @param door the name of the door in the audit file, which gets the refused handshakes
+    /// @param computations runs the slow steps of handshakes
+    public NettyTls forNetty(String door, Audit audit, Executor computations) {
+        List<String> ciphers = Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
+                .filter(WEAK_CIPHERS.asMatchPredicate().negate())
+                .toList();
+        return new NettyTls(netty(ciphers, HTTP), new Handshakes(door, audit, certified), computations);
+    }
+
+    private SslContext netty(List<String> ciphers, ApplicationProtocolConfig applications) {
+        ClientAuth asked = switch (clients) {
+            case UNUSED -> ClientAuth.NONE;
+            case ASKED -> ClientAuth.OPTIONAL;
+            case DEMANDED -> ClientAuth.REQUIRE;
+        };
+        return new JdkSslContext(
+                context, false, ciphers, SupportedCipherSuiteFilter.INSTANCE, applications, asked, PROTOCOLS, false);
+    }
+
+    /// For a Jetty server.
+    ///
+    /// @param next the protocol inside TLS
+    /// @param door the name of the door in the audit file, which gets the refused handshakes
+    public ConnectionFactory forJetty(String next, String door, Audit audit) {
+        SslContextFactory.Server settings = new SslContextFactory.Server();
+        settings.setSslContext(context);
+        settings.setWantClientAuth(clients == ClientCertificates.ASKED);
+        settings.setNeedClientAuth(clients == ClientCertificates.DEMANDED);
+        SslConnectionFactory encrypted = new SslConnectionFactory(settings, next);
+        // It would refuse clients that name the server differently than its certificate does.
+        encrypted.setEnsureSecureRequestCustomizer(false);
+        encrypted.addBean(new WatchedJettyTls(new Handshakes(door, audit, certified)));
+        return encrypted;
+    }
+
+    /// The common name in the client's certificate, which the handshake has verified; an empty text if the certificate
+    /// has no common name.
+    ///
+    /// @param session null for a connection without TLS
+    /// @return empty if the client has shown no certificate
+    public static Optional<String> clientName(@Nullable SSLSession session) {
+        if (session == null) {
+            return Optional.empty();
+        }
+        // Kept with the connection, because a missing certificate is an exception each time.
+        if (session.getValue(NAME) instanceof Found known) {
+            return known.name;
+        }
+        Optional<String> name;
+        try {
+            name = Optional.of(
+                    session.getPeerPrincipal() instanceof X500Principal subject ? commonName(subject) : "");
+        } catch (SSLPeerUnverifiedException e) {
+            name = Optional.empty();
+        }
+        session.putValue(NAME, new Found(name));
+        return name;
+    }
+
+    /// The most specific common name; empty if there is none.
+    private static String commonName(X500Principal subject) {
+        try {
+            List<Rdn> parts = new LdapName(subject.getName()).getRdns();
+            for (Rdn part : parts.reversed()) {
+                if (part.getType().equalsIgnoreCase("CN") && part.getValue() instanceof String name) {
+                    return name;
+                }
+            }
+            return "";
+        } catch (InvalidNameException e) {
+            return "";
+        }
+    }
+}

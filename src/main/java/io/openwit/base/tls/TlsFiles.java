@@ -1,0 +1,74 @@
+package io.openwit.base.tls;
+
+import io.openwit.base.reload.MistakenFileException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.KeyManager;
+
+/// The PEM files of one door or of one client. A certificate needs its key.
+///
+/// @param certificate the certificate, and those that signed it
+/// @param key the private key of the certificate
+/// @param authorities the CAs whose certificates are trusted; for a client, empty for those of the JVM
+public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<Path> authorities) {
+    /// All mistakes in the files, one line each.
+    public List<String> mistakes() {
+        List<String> mistakes = new ArrayList<>();
+        try {
+            identity();
+        } catch (MistakenFileException e) {
+            mistakes.addAll(e.mistakes());
+        }
+        try {
+            trusted();
+        } catch (MistakenFileException e) {
+            mistakes.addAll(e.mistakes());
+        }
+        return mistakes;
+    }
+
+    /// Shows a certificate, for a client whose library makes the connections. Reads the files once.
+    ///
+    /// @throws MistakenFileException the files have mistakes
+    public static KeyManager keyManager(Path certificate, Path key) throws MistakenFileException {
+        return Certificates.keys(Identity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
+    }
+
+    /// One line about a certificate of the chain that ends soon, or has ended; empty if there is none.
+    public Optional<String> ending(Instant now) {
+        return finding(chain -> chain.ending(now));
+    }
+
+    /// One line that says why servers refuse the certificate from a client; empty if they do not.
+    public Optional<String> unfitForClients() {
+        return finding(CertificateChain::unfitForClients);
+    }
+
+    /// Empty without a certificate, or if its files have a mistake.
+    private Optional<String> finding(Function<CertificateChain, Optional<String>> check) {
+        try {
+            return identity().map(Identity::chain).flatMap(check).map(words -> certificate.get() + ": " + words);
+        } catch (MistakenFileException e) {
+            return Optional.empty(); // reported by [#mistakes]
+        }
+    }
+
+    Optional<Identity> identity() throws MistakenFileException {
+        if (certificate.isEmpty() || key.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Identity.of(() -> PemFile.read(certificate.get()), () -> PemFile.read(key.get())));
+    }
+
+    Optional<List<X509Certificate>> trusted() throws MistakenFileException {
+        return authorities.isEmpty()
+                ? Optional.empty()
+                : Optional.of(PemFile.read(authorities.get()).certificates());
+    }
+}

@@ -1,0 +1,154 @@
+package io.openwit.cli.bench;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.cli.load.OtlpGenerator;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.OtlpReader;
+import io.openwit.wire.otlp.PartTarget;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.SeenKeys;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Batches for benchmarks, with the rows of generated requests, or with random bytes. The WAL treats both alike.
+public final class BenchBatches {
+    /// The arrival time of all requests, in 2026. Rows have times shortly before it.
+    static final long ARRIVAL = 1_790_000_000_000_000_000L;
+
+    private static final FingerprintKey KEY = new FingerprintKey(0x6f70656e77697431L, 0x62656e63686d6172L);
+    private static final long NANOS_PER_ROW = 1_000;
+
+    private BenchBatches() {}
+
+    /// Puts all rows of all requests into one batch.
+    private record OneBatch(Columns columns) implements PartTarget {
+        @Override
+        public Columns columnsFor(long resourceHash) {
+            return columns;
+        }
+
+        @Override
+        public Columns nextPiece(Columns full, long resourceHash) {
+            return full;
+        }
+
+        @Override
+        public void restart() {
+            columns.abandonPart();
+            columns.beginPart();
+        }
+    }
+
+    /// Decodes requests into one batch after another, on one thread.
+    static final class Decoder {
+        private final Signal signal;
+        private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, KEY);
+        private final ReadResult result = new ReadResult();
+        private final Sealer sealer = new Sealer();
+        private final Columns columns;
+        private final PartTarget target;
+
+        Decoder(Signal signal) {
+            this(signal, RowRules.NONE, new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS)));
+        }
+
+        /// @param seen counts the attributes, as in a gateway
+        Decoder(Signal signal, RowRules rules, SeenKeys seen) {
+            this.signal = signal;
+            reader.rules(rules, seen);
+            columns = Columns.of(signal);
+            target = new OneBatch(columns);
+        }
+
+        void begin(TenantId tenant) {
+            columns.reset(tenant);
+        }
+
+        /// @param request followed by [Bytes#SLACK] unused bytes
+        void read(byte[] request) {
+            columns.beginPart();
+            try {
+                reader.read(signal, request, 0, request.length - Bytes.SLACK, ARRIVAL, target, result);
+            } catch (MalformedRequestException e) {
+                throw new IllegalStateException("a request of the generator cannot be read: " + e.getMessage(), e);
+            }
+            reader.count();
+            reader.publish();
+            columns.endPart();
+        }
+
+        Batch seal() {
+            return columns.seal(sealer);
+        }
+
+        /// Number of rows that the rules have rejected.
+        long rejected() {
+            return result.rejected();
+        }
+    }
+
+    /// OTLP requests, each followed by [Bytes#SLACK] unused bytes.
+    static byte[][] requests(Signal signal, int requests, int rows) {
+        OtlpGenerator generator = new OtlpGenerator("bench", 7, ARRIVAL - 1_000_000_000L, NANOS_PER_ROW);
+        byte[][] all = new byte[requests][];
+        for (int i = 0; i < requests; i++) {
+            generator.write(signal, (long) i * rows, rows);
+            int from = generator.offset();
+            all[i] = Arrays.copyOfRange(generator.array(), from, from + generator.length() + Bytes.SLACK);
+        }
+        return all;
+    }
+
+    public static Batch ofRequests(Signal signal, int requests, int rows) {
+        Decoder decoder = new Decoder(signal);
+        decoder.begin(TenantId.DEFAULT);
+        for (byte[] request : requests(signal, requests, rows)) {
+            decoder.read(request);
+        }
+        return decoder.seal();
+    }
+
+    /// A batch of one request whose header and rows take `bytes` together.
+    static Batch ofNoise(int rows, int bytes) {
+        BatchHeader.Writer header = new BatchHeader.Writer(Signal.LOGS, TenantId.DEFAULT, rows, 1, List.of());
+        header.sourceBytes(bytes).times(ARRIVAL, ARRIVAL);
+        SplittableRandom random = new SplittableRandom(bytes);
+        for (int row = 0; row < rows; row++) {
+            header.row(random.nextLong(), random.nextLong(), true);
+        }
+        header.part(random.nextLong(), random.nextLong(), rows, true);
+        BatchHeader finished = header.finish();
+        byte[] noise = new byte[bytes - finished.encodedBytes()];
+        random.nextBytes(noise);
+        return new Batch(finished, ByteBuffer.wrap(noise));
+    }
+
+    /// A copy of a batch with new fingerprints, so that no dedup window knows its rows.
+    ///
+    /// @param salt different for each copy
+    public static Batch anew(Batch like, long salt, TenantId tenant) {
+        BatchHeader of = like.header();
+        BatchHeader.Writer header = new BatchHeader.Writer(of.signal(), tenant, of.rows(), of.parts(), of.sources());
+        header.sourceBytes(of.sourceBytes()).times(of.minTime(), of.maxTime());
+        long change = (salt + 1) * 0x9E3779B97F4A7C15L;
+        for (int row = 0; row < of.rows(); row++) {
+            header.row(of.fingerprintHigh(row) ^ change, of.fingerprintLow(row) + change, of.matchesAlone(row));
+        }
+        for (int part = 0; part < of.parts(); part++) {
+            header.part(of.partHigh(part) ^ change, of.partLow(part) + change, of.partRows(part), of.partMatches(part));
+        }
+        return new Batch(header.finish(), like.rows());
+    }
+}

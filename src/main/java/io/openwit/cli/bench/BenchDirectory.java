@@ -1,0 +1,74 @@
+package io.openwit.cli.bench;
+
+import io.openwit.base.process.CommandException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A temporary directory for the files of a benchmark. Closing it removes the directory.
+public final class BenchDirectory implements AutoCloseable {
+    /// Bytes of the volume that every benchmark leaves free.
+    static final long RESERVE_BYTES = 2L << 30;
+
+    private final Path path;
+
+    /// @param parent created if it is missing
+    /// @throws CommandException the parent cannot be written
+    public static BenchDirectory below(Path parent) throws CommandException {
+        try {
+            Files.createDirectories(parent);
+            return new BenchDirectory(Files.createTempDirectory(parent.toAbsolutePath(), "openwit-bench-"));
+        } catch (IOException e) {
+            throw CommandException.usage("--dir " + parent + " cannot be written: " + e, e);
+        }
+    }
+
+    private BenchDirectory(Path path) {
+        this.path = path;
+    }
+
+    Path path() {
+        return path;
+    }
+
+    /// Bytes that can be written to the directory.
+    long room() throws IOException {
+        return Math.max(0, Files.getFileStore(path).getUsableSpace() - RESERVE_BYTES);
+    }
+
+    /// @throws CommandException the volume has less room
+    public void require(long bytes) throws CommandException, IOException {
+        long room = room();
+        if (room < bytes) {
+            throw CommandException.failed(path + " has room for " + (room >> 20) + " MiB, beside the "
+                    + (RESERVE_BYTES >> 20) + " MiB that stay free, but " + (bytes >> 20)
+                    + " MiB are needed: choose another volume with --dir");
+        }
+    }
+
+    /// The path of a file or directory below this one.
+    Path resolve(String name) {
+        return path.resolve(name);
+    }
+
+    static void remove(Path tree) throws IOException {
+        if (!Files.exists(tree)) {
+            return;
+        }
+        List<Path> deepestFirst;
+        try (Stream<Path> all = Files.walk(tree)) {
+            deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
+        }
+        for (Path each : deepestFirst) {
+            Files.deleteIfExists(each);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        remove(path);
+    }
+}

@@ -1,0 +1,202 @@
+package io.openwit.cli.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// A program that `bench peers` measures, and how it is started.
+public sealed interface Contender {
+    /// The ports of one process, all on loopback.
+    ///
+    /// @param sink the port of the benchmark's endpoint, which counts rows
+    record Ports(int http, int grpc, int admin, int sink) {}
+
+    /// A counter of stored rows on a page `/metrics`.
+    record RowCounter(int port, String metric) {}
+
+    String name();
+
+    /// Writes the configuration, if the program needs a file, and returns the command.
+    ///
+    /// @param directory empty; for all files of the process
+    List<String> prepare(Path directory, Ports ports) throws IOException;
+
+    /// Where the program counts the rows that it has stored. Empty if it sends them to the sink.
+    Optional<RowCounter> storedRows(Ports ports);
+
+    /// The path before `/v1/logs`.
+    default String pathPrefix() {
+        return "";
+    }
+
+    /// Where OpenWit sends its rows.
+    enum Target {
+        /// The sink, over Flight.
+        FLIGHT,
+        /// The sink, as the Collector does: over OTLP/gRPC, without compression.
+        OTLP,
+        /// Its own storage.
+        STORAGE
+    }
+
+    /// A standalone node with its defaults and its embedded Postgres.
+    ///
+    /// @param script the script `openwit`
+    record OpenWit(Path script, Target target) implements Contender {
+        private static final String FORWARDING = """
+                outputs:
+                  - name: sink
+                    otlp:
+                      endpoint: http://127.0.0.1:%d
+                      protocol: grpc
+                      compression: none
+                handoff:
+                  enabled: false
+                """;
+
+        @Override
+        public String name() {
+            return "OpenWit";
+        }
+
+        @Override
+        public List<String> prepare(Path directory, Ports ports) throws IOException {
+            List<String> command = new ArrayList<>(List.of(
+                    script.toString(),
+                    "run",
+                    "--set=node.id=bench",
+                    "--set=node.data_dir=" + directory,
+                    "--set=ingestion.http.port=" + ports.http(),
+                    "--set=ingestion.grpc.port=" + ports.grpc(),
+                    "--set=admin.port=" + ports.admin(),
+                    "--set=ingest_node.port=0",
+                    "--set=storage_node.flight.bind_addr=127.0.0.1:0"));
+            switch (target) {
+                case FLIGHT -> command.add("--set=handoff.flight.endpoint=grpc://127.0.0.1:" + ports.sink());
+                case OTLP -> {
+                    Path file = directory.resolve("openwit.yaml");
+                    command.add("--config=" + Files.writeString(file, BenchTable.format(FORWARDING, ports.sink())));
+                }
+                case STORAGE -> {}
+            }
+            return command;
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return target == Target.STORAGE
+                    ? Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"))
+                    : Optional.empty();
+        }
+    }
+
+    /// An OpenTelemetry Collector that keeps its queue in memory, or in a file that it forces before each answer.
+    ///
+    /// A full queue blocks the clients instead of refusing them, so the measured rate is one that the Collector
+    /// sustains. Its own metrics are off, because they would open a fixed port.
+    record Collector(Path program, boolean hasFileQueue) implements Contender {
+        private static final String CONFIGURATION = """
+                receivers:
+                  otlp:
+                    protocols:
+                      http:
+                        endpoint: 127.0.0.1:%d
+                      grpc:
+                        endpoint: 127.0.0.1:%d
+                exporters:
+                  otlp:
+                    endpoint: 127.0.0.1:%d
+                    compression: none
+                    tls:
+                      insecure: true
+                    sending_queue:
+                      block_on_overflow: true
+                      sizer: items
+                      queue_size: 100000
+                      batch:
+                        sizer: items
+                        min_size: 4000
+                        flush_timeout: 200ms
+                service:
+                  telemetry:
+                    logs:
+                      level: warn
+                    metrics:
+                      level: none
+                  pipelines:
+                    logs: &forward
+                      receivers: [otlp]
+                      exporters: [otlp]
+                    traces: *forward
+                    metrics: *forward
+                """;
+
+        /// The Collector merges this file into the first one.
+        private static final String FILE_QUEUE = """
+                extensions:
+                  file_storage:
+                    directory: '%s'
+                    create_directory: true
+                    fsync: true
+                    timeout: 10s
+                exporters:
+                  otlp:
+                    sending_queue:
+                      storage: file_storage
+                      sizer: bytes
+                      queue_size: 268435456
+                service:
+                  extensions: [file_storage]
+                """;
+
+        @Override
+        public String name() {
+            return "Collector";
+        }
+
+        @Override
+        public List<String> prepare(Path directory, Ports ports) throws IOException {
+            Path file = Files.writeString(
+                    directory.resolve("collector.yaml"),
+                    BenchTable.format(CONFIGURATION, ports.http(), ports.grpc(), ports.sink()));
+            if (!hasFileQueue) {
+                return List.of(program.toString(), "--config=" + file);
+            }
+            String queue = directory.resolve("queue").toString().replace("'", "''");
+            Path more = Files.writeString(directory.resolve("queue.yaml"), BenchTable.format(FILE_QUEUE, queue));
+            return List.of(program.toString(), "--config=" + file, "--config=" + more);
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return Optional.empty();
+        }
+    }
+
+    /// A single VictoriaLogs with its defaults. It takes only logs, and only over HTTP.
+    record VictoriaLogs(Path program) implements Contender {
+        @Override
+        public String name() {
+            return "VictoriaLogs";
+        }
+
+        @Override
+        public List<String> prepare(Path directory, Ports ports) {
+            return List.of(
+                    program.toString(), "-storageDataPath=" + directory, "-httpListenAddr=127.0.0.1:" + ports.http());
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return Optional.of(new RowCounter(ports.http(), "vl_rows_ingested_total"));
+        }
+
+        @Override
+        public String pathPrefix() {
+            return "/insert/opentelemetry";
+        }
+    }
+}

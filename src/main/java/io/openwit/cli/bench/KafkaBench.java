@@ -1,0 +1,240 @@
+package io.openwit.cli.bench;
+
+import static io.openwit.cli.bench.BenchTable.format;
+import static java.util.Objects.requireNonNull;
+
+import com.sun.management.ThreadMXBean;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.config.ConfigException;
+import io.openwit.node.KafkaComponent;
+import io.openwit.node.NodeRuntime;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The benchmark of `bench kafka`: the cost of a row for a node that gets it over HTTP, or from a topic through one of
+/// the two clients.
+///
+/// Only the node runs in this process while it is measured. The topics are filled before, and the load over HTTP comes
+/// from another process. The endpoint answers every batch and forgets it. Each door has a new node in each round, and
+/// the cheapest round counts, because other processes and the compiler can only add to the cost.
+public final class KafkaBench {
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    private static final int ROWS_PER_REQUEST = 1_000;
+    private static final int CONNECTIONS = 8;
+    private static final int PARTITIONS = 4;
+    private static final int ROUNDS = 3;
+    private static final long ROWS_IN_TOPIC = 1_000_000;
+
+    /// The first rows of a topic do not count, because the node still allocates its buffers.
+    private static final long FIRST_ROWS = 200_000;
+
+    private static final double SHARE_OF_HTTP = 0.8;
+    private static final int BYTES_A_ROW = 50;
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final long LOOK_MILLIS = 50;
+
+    private final Class<?> program;
+    private final BenchDirectory directory;
+    private final Duration time;
+    private final Consumer<String> progress;
+
+    private enum Door {
+        HTTP("OTLP/HTTP"),
+        LIBRDKAFKA("Kafka, librdkafka"),
+        JAVA("Kafka, Java client");
+
+        private final String label;
+
+        Door(String label) {
+            this.label = label;
+        }
+    }
+
+    /// Counters at one moment, or their difference between two.
+    ///
+    /// @param nanos when the last of the rows was forced
+    /// @param cpuNanos of this process
+    /// @param bytes allocated on the heap
+    /// @param doorBytes the part of `bytes` that the thread that reads Kafka has allocated
+    private record Reading(long rows, long nanos, long cpuNanos, long bytes, long doorBytes) {
+        static Reading now(long rows, long nanos) {
+            return new Reading(rows, nanos, ProcessCpu.nanos(), THREADS.getTotalThreadAllocatedBytes(), bytesOfDoor());
+        }
+
+        private static long bytesOfDoor() {
+            return Arrays.stream(THREADS.getThreadInfo(THREADS.getAllThreadIds()))
+                    .filter(thread -> thread != null && thread.getThreadName().equals(KafkaComponent.LOOP))
+                    .mapToLong(thread -> THREADS.getThreadAllocatedBytes(thread.getThreadId()))
+                    .sum();
+        }
+
+        Reading since(Reading begin) {
+            return new Reading(
+                    rows - begin.rows,
+                    nanos - begin.nanos,
+                    cpuNanos - begin.cpuNanos,
+                    bytes - begin.bytes,
+                    doorBytes - begin.doorBytes);
+        }
+
+        double rowsPerCpuSecond() {
+            return rows * 1e9 / cpuNanos;
+        }
+    }
+
+    /// @param time of the load over HTTP
+    /// @param program the class with the command `load`
+    public KafkaBench(Class<?> program, BenchDirectory directory, Duration time, Consumer<String> progress) {
+        this.program = program;
+        this.directory = directory;
+        this.time = time;
+        this.progress = progress;
+    }
+
+    public BenchTable run() throws CommandException, ConfigException, IOException, InterruptedException {
+        progress.accept("starting a Kafka broker");
+        Map<Door, Reading> costs = new EnumMap<>(Door.class);
+        try (BrokerProcess broker = new BrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
+                AnsweringEndpoint storage = new AnsweringEndpoint()) {
+            for (int round = 1; round <= ROUNDS; round++) {
+                for (Door door : Door.values()) {
+                    progress.accept(door.label + ", round " + round + " of " + ROUNDS);
+                    Reading cost = measure(door, round, broker, storage);
+                    costs.merge(door, cost,
+                            (one, other) -> one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);
+                }
+            }
+        }
+        return table(costs);
+    }
+
+    private static BenchTable table(Map<Door, Reading> costs) {
+        BenchTable table = new BenchTable(format(
+                "a node that sends to an endpoint that only answers; logs, %,d per request", ROWS_PER_REQUEST));
+        double http = requireNonNull(costs.get(Door.HTTP)).rowsPerCpuSecond();
+        costs.forEach((door, cost) -> {
+            table.add(door.label, format("%,.0f rows/s", cost.rows * 1e9 / cost.nanos));
+            String cpu = format(
+                    "%,.0f rows per CPU second, %.2f µs a"
+                            + " row",
+                    cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
+            long bytes = cost.bytes / cost.rows;
+            if (door == Door.HTTP) {
+                table.add("  CPU of the node", cpu);
+                table.add("  allocated on its heap", format("%d B a row", bytes));
+                return;
+            }
+            double share = cost.rowsPerCpuSecond() / http;
+            table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100),
+                    format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
+            String heap = format("%d B a row, %d of them by the door", bytes, cost.doorBytes / cost.rows);
+            if (door == Door.LIBRDKAFKA) {
+                table.add("  allocated on its heap", heap, BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
+            } else {
+                table.add("  allocated on its heap", heap);
+            }
+        });
+        return table;
+    }
+
+    private Reading measure(Door door, int round, BrokerProcess broker, AnsweringEndpoint storage)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        String name = door.name().toLowerCase(Locale.ROOT) + "-" + round;
+        List<String> settings = new ArrayList<>();
+        settings.add("handoff.flight.endpoint=grpc://127.0.0.1:" + storage.port());
+        if (door != Door.HTTP) {
+            fill(broker, new TenantId(name));
+            settings.addAll(List.of(
+                    "ingestion.sources.kafka.enabled=true",
+                    "ingestion.kafka.brokers=" + broker.address(),
+                    "ingestion.kafka.client=" + door.name().toLowerCase(Locale.ROOT),
+                    "ingestion.kafka.group_id=" + name,
+                    "ingestion.kafka.topics=[{pattern: \"otlp_{signal}_" + name + "\"}]"));
+        }
+        try (WholeNode node = new WholeNode(directory.resolve(name), settings)) {
+            node.start();
+            if (door != Door.HTTP) {
+                return watch(node.runtime(), null);
+            }
+            Process load = node.loadFromProcess(
+                    program,
+                    Protocol.HTTP,
+                    "--rows-per-request=" + ROWS_PER_REQUEST,
+                    "--connections=" + CONNECTIONS,
+                    "--duration=" + time.toSeconds() + "s");
+            try {
+                return watch(node.runtime(), load);
+            } finally {
+                load.destroyForcibly();
+            }
+        } finally {
+            BenchDirectory.remove(directory.resolve(name));
+        }
+    }
+
+    private static void fill(BrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
+        broker.create("otlp_logs_" + tenant, PARTITIONS);
+        LoadOptions.Builder options = LoadOptions.to(broker.address(), Protocol.KAFKA)
+                .signals(Signal.LOGS)
+                .tenant(tenant)
+                .rowsPerRequest(ROWS_PER_REQUEST)
+                .connections(CONNECTIONS)
+                .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
+                .duration(LIMIT);
+        try (BenchLoad load = new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor())) {
+            load.run().start();
+            load.run().await(LIMIT);
+        }
+    }
+
+    /// Waits until all rows are in the WAL and sent on.
+    ///
+    /// @param load the process that sends the rows; null if they are in a topic
+    private static Reading watch(NodeRuntime node, @Nullable Process load)
+            throws CommandException, InterruptedException {
+        long begun = System.nanoTime();
+        Reading begin = null;
+        long rows = 0;
+        long last = begun;
+        boolean whole = false;
+        while (!whole || node.followerLagBytes() > 0) {
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            whole = load == null ? rows >= ROWS_IN_TOPIC : !load.isAlive();
+            long now = System.nanoTime();
+            long accepted = node.acceptedRows(Signal.LOGS);
+            if (accepted > rows) {
+                rows = accepted;
+                last = now;
+            }
+            if (begin == null && rows >= (load == null ? FIRST_ROWS : 1)) {
+                begin = Reading.now(rows, now);
+            }
+            if (now - begun > LIMIT.toNanos()) {
+                break;
+            }
+        }
+        if (begin == null || rows == begin.rows || !whole) {
+            long millis = (System.nanoTime() - begun) / 1_000_000;
+            throw CommandException.failed("the node got only " + rows + " rows within " + millis + " ms");
+        }
+        return Reading.now(rows, last).since(begin);
+    }
+}

@@ -1,0 +1,105 @@
+package io.openwit.cli.bench;
+
+import static io.openwit.cli.bench.BenchTable.format;
+import static io.openwit.cli.bench.PeersReport.number;
+
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.PeerFigures.Sample;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/// The benchmark of `bench peers`: OpenWit and another program get the same loads, in rounds that alternate. Each round
+/// has a new process. The load generator and the sink run in this process, so their CPU time does not count.
+public final class PeersBench {
+    private static final Duration REHEARSAL = Duration.ofSeconds(3);
+    private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
+
+    /// A generous estimate of how fast the files of a node grow.
+    private static final long BYTES_PER_SECOND = 64 << 20;
+
+    private final PeersPlan plan;
+    private final Path script;
+    private final BenchDirectory directory;
+    private final Consumer<String> progress;
+
+    private record Entry(Contender contender, PeerFigures figures) {
+        Entry(Contender contender) {
+            this(contender, new PeerFigures(contender.name()));
+        }
+    }
+
+    /// @param script see [#findScript]
+    public PeersBench(PeersPlan plan, Path script, BenchDirectory directory, Consumer<String> progress) {
+        this.plan = plan;
+        this.script = script;
+        this.directory = directory;
+        this.progress = progress;
+    }
+
+    /// Finds the script `openwit` that belongs to the running jar, in a package or in a clone.
+    public static Path findScript() throws CommandException {
+        Path jar = Path.of(System.getProperty("java.class.path")).toAbsolutePath();
+        return Stream.of("../bin/openwit", "../../openwit")
+                .map(relative -> jar.resolveSibling(relative).normalize())
+                .filter(script -> Files.isRegularFile(script) && Files.isExecutable(script))
+                .findFirst()
+                .orElseThrow(() -> CommandException.usage("bench peers must be started by the script openwit"));
+    }
+
+    public PeersReport run() throws CommandException, IOException, InterruptedException {
+        directory.require(BYTES_PER_SECOND * plan.shapes().size() * plan.warm().plus(plan.time()).toSeconds());
+        Entry openWit = new Entry(new Contender.OpenWit(script, plan.target()));
+        Optional<Entry> peer = plan.peer().map(Entry::new);
+        List<Entry> entries = Stream.concat(peer.stream(), Stream.of(openWit)).toList();
+        try (AnsweringEndpoint sink = new AnsweringEndpoint()) {
+            for (Entry entry : entries) {
+                rehearse(entry.contender(), sink);
+            }
+            for (int round = 1; round <= plan.rounds(); round++) {
+                for (Entry entry : entries) {
+                    progress.accept("round " + round + " of " + plan.rounds() + ": " + entry.contender().name());
+                    measure(entry.contender(), sink, entry.figures());
+                }
+            }
+        }
+        String conditions = plan.describe() + ", " + Runtime.getRuntime().availableProcessors() + " cores";
+        return new PeersReport(conditions, openWit.figures(), peer.map(Entry::figures));
+    }
+
+    /// Warms up the load generator, the sink and the page cache with a process whose figures do not count.
+    private void rehearse(Contender contender, AnsweringEndpoint sink)
+            throws CommandException, IOException, InterruptedException {
+        progress.accept("warming up the load generator with " + contender.name());
+        try (ContenderProcess process = start(contender, sink)) {
+            process.awaitDoor(plan.protocol());
+            new ShapeMeter(process, plan, sink::rows, STALL_LIMIT).measure(LoadShape.LARGE, REHEARSAL);
+        }
+    }
+
+    private void measure(Contender contender, AnsweringEndpoint sink, PeerFigures figures)
+            throws CommandException, IOException, InterruptedException {
+        try (ContenderProcess process = start(contender, sink)) {
+            figures.addStart(process.awaitDoor(plan.protocol()));
+            ShapeMeter meter = new ShapeMeter(process, plan, sink::rows, STALL_LIMIT);
+            for (LoadShape shape : plan.shapesOf(contender)) {
+                if (shape != LoadShape.COLD && !plan.warm().isZero()) {
+                    meter.measure(shape, plan.warm());
+                }
+                Sample sample = meter.measure(shape, plan.time());
+                figures.add(shape, sample);
+                progress.accept(format("  %-7s %s us a row, %s rows/s, p99 %s ms", shape.label(),
+                        number(sample.cpuMicros()), number(sample.rowsPerSecond()), number(sample.p99Millis())));
+            }
+        }
+    }
+
+    private ContenderProcess start(Contender contender, AnsweringEndpoint sink) throws IOException {
+        return new ContenderProcess(contender, directory.resolve(contender.name()), sink.port());
+    }
+}

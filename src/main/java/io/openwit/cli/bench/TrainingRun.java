@@ -1,0 +1,124 @@
+package io.openwit.cli.bench;
+
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.config.ConfigException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// The run from which the JVM makes the AOT cache. It sends each kind of request to a node that hands off over Flight
+/// and has an OTLP output, and to one with storage inside. All ports are free ones of loopback.
+///
+/// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
+///
+/// Source: JEP 483 and JEP 515.
+public final class TrainingRun {
+    private static final Logger LOG = Logger.getLogger(TrainingRun.class.getName());
+
+    /// Generous, because a training in the background gets only the processor time that is left.
+    private static final Duration ROUND_LIMIT = Duration.ofMinutes(5);
+
+    /// Compression would take longer than writing the rows, and is native code that needs no training.
+    private static final String OUTPUT =
+            "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:%d', protocol: grpc, compression: none}}]";
+
+    private static final List<TenantId> TENANTS =
+            IntStream.range(0, 4).mapToObj(number -> new TenantId("tenant" + number)).toList();
+
+    /// Each round goes through both doors at once, with all signals in turn.
+    private static final List<Round> TO_FLIGHT = List.of(
+            new Round(100, 30, 2, options -> options.gzip(true).duplicates(0.2).tenants(TENANTS)),
+            new Round(1_000, 120, 4, _ -> {}),
+            new Round(10, 600, 32, _ -> {}));
+
+    private static final List<Round> TO_STORAGE = List.of(
+            new Round(1_000, 30, 4, _ -> {}),
+            new Round(50, 60, 8, options -> options.duplicates(0.05)));
+
+    /// @param requests for each door
+    private record Round(int rowsPerRequest, int requests, int connections, Consumer<LoadOptions.Builder> more) {}
+
+    private TrainingRun() {}
+
+    /// Returns when both nodes have stopped.
+    ///
+    /// @param directory for the data of the nodes; the caller deletes it
+    /// @param commands runs commands against the admin port with this URL
+    /// @throws CommandException a node did not take all rows
+    public static void run(Path directory, Consumer<String> commands)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        try (AnsweringEndpoint endpoint = new AnsweringEndpoint();
+                WholeNode node = node(
+                        directory.resolve("flight"),
+                        "handoff.flight.endpoint=grpc://127.0.0.1:" + endpoint.port(),
+                        BenchTable.format(OUTPUT, endpoint.port()))) {
+            train(node, TO_FLIGHT);
+        }
+        try (WholeNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
+            train(node, TO_STORAGE);
+            commands.accept("http://" + node.runtime().doors().get("admin"));
+        }
+    }
+
+    private static WholeNode node(Path directory, String... settings) throws ConfigException {
+        // A written ceiling keeps the plan from being refused in a small container.
+        Stream<String> common =
+                Stream.of("memory.max_memory_gb=2", "processing.wal.segment_bytes=16MiB", "shutdown.timeout_ms=2000");
+        return new WholeNode(directory, Stream.concat(Stream.of(settings), common).toList());
+    }
+
+    private static void train(WholeNode node, List<Round> rounds)
+            throws CommandException, IOException, InterruptedException {
+        node.runtime().start();
+        for (Round round : rounds) {
+            send(node, round);
+        }
+        try {
+            node.runtime().awaitEmbeddedPostgres();
+        } catch (CommandException e) {
+            // For example as root in the build of a container image. The cache is still worth having.
+            LOG.warning("the cache lacks the code for Postgres: " + e.getMessage());
+        }
+    }
+
+    private static void send(WholeNode node, Round round) throws CommandException, InterruptedException {
+        try (BenchLoad http = load(node, Protocol.HTTP, round); BenchLoad grpc = load(node, Protocol.GRPC, round)) {
+            http.run().start();
+            grpc.run().start();
+            awaitAcknowledged(http, round);
+            awaitAcknowledged(grpc, round);
+        }
+    }
+
+    private static BenchLoad load(WholeNode node, Protocol protocol, Round round) {
+        LoadOptions.Builder options = node.loadOver(protocol)
+                .rowsPerRequest(round.rowsPerRequest())
+                .maxRequests(round.requests())
+                .connections(round.connections())
+                .duration(ROUND_LIMIT);
+        round.more().accept(options);
+        return new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor());
+    }
+
+    private static void awaitAcknowledged(BenchLoad load, Round round) throws CommandException, InterruptedException {
+        load.run().await(ROUND_LIMIT);
+        long rows = load.run().progress().counts().rowsAcknowledged();
+        LOG.info("round ended: rows=" + rows + " seconds=" + load.run().progress().elapsed().toMillis() / 1e3);
+        if (rows < (long) round.rowsPerRequest() * round.requests()) {
+            LoadReport report = load.run().report();
+            throw CommandException.failed(
+                    "the node of the training took only " + rows + " rows: " + report.firstRefusal()
+                            + report.lastTrouble());
+        }
+    }
+}

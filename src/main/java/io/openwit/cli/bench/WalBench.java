@@ -1,0 +1,229 @@
+package io.openwit.cli.bench;
+
+import static io.openwit.cli.bench.BenchTable.format;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.WalNode.Behind;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
+public final class WalBench {
+    private static final long GIB = 1L << 30;
+    private static final int PRODUCERS = 512;
+    private static final int SMALL_BATCH_BYTES = 1 << 10;
+    private static final int SMALL_BATCH_ROWS = 2;
+    private static final int TENANTS = 1_000;
+    private static final int TENANT_ROWS = 10;
+    private static final int BATCH_ROWS = 8_192;
+    private static final int REQUESTS_PER_BATCH = 8;
+    private static final long MAX_ALLOCATED_BYTES = 1 << 10;
+
+    /// Bytes of OTLP of each signal that are written to both WALs.
+    private static final long OTLP_BYTES = 512L << 20;
+
+    private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
+
+    private final BenchDirectory directory;
+    private final Clocks clocks;
+    private final Duration time;
+    private final Consumer<String> progress;
+    private final List<Allocation> allocations = new ArrayList<>();
+
+    /// Heap allocations of the WAL writer's thread.
+    private record Allocation(String what, double bytesPerBatch) {}
+
+    /// @param time of each measurement
+    /// @param progress receives the name of each measurement when it starts
+    public WalBench(BenchDirectory directory, Clocks clocks, Duration time, Consumer<String> progress) {
+        this.directory = directory;
+        this.clocks = clocks;
+        this.time = time;
+        this.progress = progress;
+    }
+
+    /// @param backlogBytes of the WAL that a start finds; 0 skips the starts
+    public BenchTable run(long backlogBytes) throws IOException, InterruptedException, CommandException {
+        BenchTable table = new BenchTable("short-term WAL and archive, below " + directory.path().getParent());
+        new WriterRates(directory, clocks, time, progress).run(table);
+        smallBatches(table);
+        tenants(table);
+        amounts(table);
+        new ReplayRate(directory, clocks, time.multipliedBy(5), progress).run(table);
+        new MetadataRate(directory, clocks, progress).run(table);
+        if (backlogBytes > 0) {
+            new StartTimes(directory, clocks, progress).run(table, backlogBytes);
+        }
+        for (Allocation allocation : allocations) {
+            table.add(
+                    "heap allocated per appended batch, " + allocation.what,
+                    format("%,.0f B", allocation.bytesPerBatch),
+                    "<= 1,024 B",
+                    allocation.bytesPerBatch <= MAX_ALLOCATED_BYTES);
+        }
+        return table;
+    }
+
+    /// Measures many callers with small batches. The WAL writer groups the batches that arrive while it forces.
+    private void smallBatches(BenchTable table) throws IOException, InterruptedException, CommandException {
+        progress.accept(PRODUCERS + " producers of 1 KiB");
+        directory.require(4 * GIB);
+        Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
+        Producers producers = new Producers(PRODUCERS, clocks);
+        int groupBytes;
+        try (WalNode node = WalNode.open(directory.resolve("small"), Behind.PASSING, 3 * GIB, true, clocks)) {
+            // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
+            // answers.
+            producers.run(
+                    node.node(),
+                    number -> BenchBatches.anew(small, number, TenantId.DEFAULT),
+                    time.multipliedBy(3),
+                    1L << 24);
+            long allocated = node.bytesAllocatedByWriter();
+            long forces = node.disk().appends.sum();
+            long cpu = ProcessCpu.nanos();
+            Producers.Result result = producers.run(
+                    node.node(),
+                    number -> BenchBatches.anew(small, number + (1L << 24), TenantId.DEFAULT),
+                    time.multipliedBy(2),
+                    Long.MAX_VALUE);
+            long cpuUsed = ProcessCpu.nanos() - cpu;
+            checkAnswered(result);
+            allocations.add(new Allocation(
+                    "2 rows", (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+            long groups = node.disk().appends.sum() - forces;
+            groupBytes = (int) Math.min(DiskLimit.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskLimit.PAGE_BYTES;
+            double forcesPerSecond = groups * 1e9 / result.nanos();
+            table.add(
+                    PRODUCERS + " producers of 1 KiB",
+                    format("%,.0f acknowledgements/s in %,.0f groups/s", result.batchesPerSecond(), forcesPerSecond),
+                    ">= 300,000/s",
+                    result.batchesPerSecond() >= 300_000);
+            double p50 = result.latency().p50Nanos() / 1e6;
+            double p99 = result.latency().p99Nanos() / 1e6;
+            table.add("  p50", format("%.2f ms", p50), "<= 1 ms", p50 <= 1);
+            table.add("  p99", format("%.2f ms", p99), "<= 10 ms", p99 <= 10);
+            table.add(
+                    "  CPU of this process, producers included",
+                    format("%.1f us per acknowledgement", (cpuUsed / 1e3) / result.batches()));
+        }
+        BenchDirectory.remove(directory.resolve("small"));
+        // An answer waits for the rest of the previous group, and for its own group.
+        try (DiskLimit limit = DiskLimit.open(directory.resolve("limit"), clocks)) {
+            DiskLimit.Result disk = limit.measure(groupBytes, time);
+            table.add(
+                    "  the disk by itself, with blocks of such a group's bytes",
+                    format(
+                            "%,.0f forces/s of %,d KiB, p50 %.2f ms",
+                            disk.forcesPerSecond(), groupBytes >> 10, disk.force().p50Nanos() / 1e6));
+        }
+        BenchDirectory.remove(directory.resolve("limit"));
+    }
+
+    /// Measures small requests of many tenants, which the gateway cannot combine into batches.
+    private void tenants(BenchTable table) throws IOException, InterruptedException, CommandException {
+        progress.accept(TENANT_ROWS + "-row requests of " + TENANTS + " tenants");
+        directory.require(4 * GIB);
+        Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
+        TenantId[] names = new TenantId[TENANTS];
+        for (int i = 0; i < TENANTS; i++) {
+            names[i] = new TenantId(format("tenant-%03d", i));
+        }
+        Producers producers = new Producers(PRODUCERS, clocks);
+        try (WalNode node = WalNode.open(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true, clocks)) {
+            producers.run(
+                    node.node(),
+                    number -> BenchBatches.anew(ten, number, names[(int) (number % TENANTS)]),
+                    time,
+                    TENANTS * 10L);
+            node.awaitFollower(FOLLOWER_LIMIT);
+            long allocated = node.bytesAllocatedByWriter();
+            long batches = 20_000 * Math.max(1, time.toSeconds());
+            long began = clocks.monotonicNanos();
+            Producers.Result result = producers.run(
+                    node.node(),
+                    number -> BenchBatches.anew(ten, number + (1L << 24), names[(int) (number % TENANTS)]),
+                    FOLLOWER_LIMIT,
+                    batches);
+            checkAnswered(result);
+            allocations.add(new Allocation(
+                    TENANT_ROWS + " rows, " + TENANTS + " tenants",
+                    (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+            boolean archived = node.awaitFollower(FOLLOWER_LIMIT);
+            double archivedPerSecond = archived ? batches * 1e9 / (clocks.monotonicNanos() - began) : 0;
+            table.add(
+                    format("%d-row requests of %,d tenants, appended", TENANT_ROWS, TENANTS),
+                    format("%,.0f batches/s", result.batchesPerSecond()),
+                    ">= 5,000/s",
+                    result.batchesPerSecond() >= 5_000);
+            table.add(
+                    "  archived too, and forced",
+                    format("%,.0f batches/s", archivedPerSecond),
+                    ">= 5,000/s",
+                    archivedPerSecond >= 5_000);
+        }
+        BenchDirectory.remove(directory.resolve("tenants"));
+    }
+
+    /// Measures how many bytes are written for each byte received.
+    private void amounts(BenchTable table) throws IOException, InterruptedException, CommandException {
+        directory.require(6 * GIB);
+        double sumWritten = 0;
+        double sumReceived = 0;
+        List<String> perSignal = new ArrayList<>();
+        double prewritten = 0;
+        for (Signal signal : Signal.values()) {
+            progress.accept("both WALs, " + signal.label());
+            Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
+            long batches = OTLP_BYTES / batch.header().sourceBytes();
+            try (WalNode node = WalNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {
+                long allocated = node.bytesAllocatedByWriter();
+                Producers.Result result = new Producers(2, clocks)
+                        .run(
+                                node.node(),
+                                number -> BenchBatches.anew(batch, number, TenantId.DEFAULT),
+                                FOLLOWER_LIMIT,
+                                batches);
+                checkAnswered(result);
+                if (signal == Signal.LOGS) {
+                    allocations.add(new Allocation(
+                            format("%,d rows", BATCH_ROWS),
+                            (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+                }
+                if (!node.awaitFollower(FOLLOWER_LIMIT)) {
+                    throw CommandException.failed("the archive did not reach the end of the WAL within "
+                            + FOLLOWER_LIMIT.toSeconds() + " s");
+                }
+                double received = (double) result.batches() * batch.header().sourceBytes();
+                MeteredDisk disk = node.disk();
+                double written = disk.appended.sum() + disk.beside.sum();
+                prewritten += disk.prewritten.sum();
+                sumWritten += written;
+                sumReceived += received;
+                perSignal.add(format("%s %.2f", signal.label(), written / received));
+            }
+            BenchDirectory.remove(directory.resolve("both"));
+        }
+        double share = sumWritten / sumReceived;
+        table.add(
+                "bytes to the disk for both WALs per byte of OTLP",
+                format("%.2f (%s)", share, String.join(", ", perSignal)),
+                "<= 0.6",
+                share <= 0.6);
+        table.add("  first pre-writing, not included", format("%.2f", prewritten / sumReceived));
+    }
+
+    static void checkAnswered(Producers.Result result) throws CommandException {
+        if (result.batches() == 0 || !result.firstRefusal().isEmpty() && result.refused() > result.batches()) {
+            throw CommandException.failed("the WAL refused " + result.refused() + " batches and accepted "
+                    + result.batches() + ": " + result.firstRefusal());
+        }
+    }
+}

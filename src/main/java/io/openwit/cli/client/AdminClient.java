@@ -1,0 +1,196 @@
+package io.openwit.cli.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParseException;
+import io.openwit.admin.AdminApi;
+import io.openwit.base.net.Hosts;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// Calls the admin address of a node, for the commands that need it.
+public final class AdminClient implements AutoCloseable {
+    public static final String DEFAULT_URL = "http://127.0.0.1:9600";
+
+    private static final int OK = 200;
+
+    /// Includes the TLS handshake, for which a new JVM needs many seconds if it gets only a small share of a core.
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
+
+    /// Limits the wait for an answer that needs no query and no redrive.
+    private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(1);
+
+    private static final int MAX_ERROR_BYTES = 1 << 16;
+
+    private final HttpClient http;
+    private final URI url;
+    private final Optional<String> token;
+
+    /// @param tls empty for the JVM's trust store
+    /// @throws CommandException the URL is not valid
+    public AdminClient(String url, Optional<String> token, Optional<ClientTls> tls) throws CommandException {
+        try {
+            this.url = URI.create(url.contains("://") ? url : "http://" + url);
+        } catch (IllegalArgumentException e) {
+            throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url, e);
+        }
+        if (Hosts.of(this.url) == null) {
+            throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url);
+        }
+        this.token = token;
+        HttpClient.Builder builder =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
+        tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
+        http = builder.build();
+    }
+
+    public URI url() {
+        return url;
+    }
+
+    /// @throws CommandException the node cannot be reached, or refuses the request; the message gives its reason
+    public Map<String, @Nullable Object> get(String path) throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path);
+    }
+
+    /// As [#get], for a request that changes something, and may take any time.
+    public Map<String, @Nullable Object> post(String path, String text) throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)), path);
+    }
+
+    /// As [#post], within [#ANSWER_TIMEOUT]. A request that fails may have its effect all the same, even later.
+    public Map<String, @Nullable Object> postBriefly(String path, String text)
+            throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)).timeout(ANSWER_TIMEOUT), path);
+    }
+
+    private Map<String, @Nullable Object> read(HttpRequest.Builder request, String path)
+            throws CommandException, InterruptedException {
+        try (InputStream body = send(request, path).body()) {
+            return JsonObject.read(body);
+        } catch (IOException e) {
+            throw broken(e);
+        }
+    }
+
+    /// Copies the answer to `out`.
+    ///
+    /// @throws CommandException as [#get], or the answer broke off
+    public void copy(String path, OutputStream out) throws CommandException, InterruptedException {
+        copy(send(HttpRequest.newBuilder().GET(), path), out);
+    }
+
+    /// Runs a query and copies its result to `out`.
+    ///
+    /// @return the node's warning about the result
+    public Optional<String> query(String sql, String format, OutputStream out)
+            throws CommandException, InterruptedException {
+        HttpResponse<InputStream> response =
+                send(HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)), "/api/query?format=" + format);
+        copy(response, out);
+        return response.headers().firstValue(AdminApi.Queries.WARNING_HEADER);
+    }
+
+    private void copy(HttpResponse<InputStream> response, OutputStream out) throws CommandException {
+        try (InputStream body = response.body()) {
+            body.transferTo(out);
+            out.flush();
+        } catch (IOException e) {
+            throw broken(e);
+        }
+    }
+
+    /// @param path begins with a slash; it follows the path of [#url], under which a proxy may serve the node
+    private HttpResponse<InputStream> send(HttpRequest.Builder request, String path)
+            throws CommandException, InterruptedException {
+        URI target = URI.create(
+                url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath().replaceFirst("/+$", "") + path);
+        token.ifPresent(value -> request.header("Authorization", "Bearer " + value));
+        HttpResponse<InputStream> response;
+        try {
+            response = exchange(request.uri(Hosts.resolved(target)).build());
+        } catch (IOException e) {
+            Optional<String> certificate = TlsFailure.words(e);
+            if (certificate.isPresent()) {
+                throw CommandException.failed(
+                        url + ": " + certificate.get()
+                                + "; --ca names the CA, --cert and --key this client's certificate",
+                        e);
+            }
+            throw CommandException.failed(
+                    "no answer from " + url + " (" + words(e) + "): is a node running there? --url sets the address"
+                            + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS"),
+                    e);
+        }
+        if (response.statusCode() == OK) {
+            return response;
+        }
+        throw refused(response);
+    }
+
+    /// The JDK applies the timeout of a request only to the head of its answer, and this applies it to the body too.
+    private HttpResponse<InputStream> exchange(HttpRequest request) throws IOException, InterruptedException {
+        if (request.timeout().isEmpty()) {
+            return http.send(request, BodyHandlers.ofInputStream());
+        }
+        Future<HttpResponse<InputStream>> answer = http.sendAsync(
+                request, _ -> BodySubscribers.mapping(BodySubscribers.ofByteArray(), ByteArrayInputStream::new));
+        try {
+            return answer.get(request.timeout().get().toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new IOException("request timed out", e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } finally {
+            answer.cancel(true);
+        }
+    }
+
+    private CommandException refused(HttpResponse<InputStream> response) {
+        String said = "";
+        try (InputStream body = response.body()) {
+            byte[] bytes = body.readNBytes(MAX_ERROR_BYTES);
+            said = new String(bytes, UTF_8);
+            said = String.valueOf(JsonObject.read(new ByteArrayInputStream(bytes)).getOrDefault("error", said));
+        } catch (JsonParseException e) {
+            // The answer is not from an OpenWit node, so it is shown as it is.
+            return CommandException.failed(url + " answered " + response.statusCode() + ": " + said, e);
+        } catch (IOException e) {
+            return CommandException.failed(url + " answered " + response.statusCode(), e);
+        }
+        return CommandException.failed(said);
+    }
+
+    private CommandException broken(IOException e) {
+        return CommandException.failed("the answer from " + url + " broke off: " + words(e), e);
+    }
+
+    private static String words(IOException e) {
+        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+    }
+
+    @Override
+    public void close() {
+        http.close();
+    }
+}

@@ -1,0 +1,334 @@
+package io.openwit.cli.demo;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.client.JsonObject;
+import io.openwit.cli.load.LoadCounts;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadReport.SignalReport;
+import io.openwit.cli.load.LoadRun;
+import io.openwit.node.NodeRuntime;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Shows what a node does. It sends real OTLP to the node's doors, some of it twice, and waits until storage has
+/// everything. Then it compares the clients' counts with the rows that SQL finds.
+public final class Demo {
+    /// The consumer group of the node.
+    public static final String GROUP = "demo";
+
+    private static final int PARTITIONS = 2;
+    private static final int ROWS_PER_REQUEST = 200;
+    private static final int GRPC_CONNECTIONS = 2;
+
+    /// Gives HTTP as many requests in flight as gRPC, because its connections have one request each.
+    private static final int OTHER_CONNECTIONS = GRPC_CONNECTIONS * LoadRun.LANES_AT_A_RATE;
+
+    /// The highest rate of all doors together.
+    private static final int MAX_ROWS_PER_SECOND = 30_000;
+
+    /// For each door. They run the code of the node and of the clients once, and show what the machine can take.
+    private static final int WARM_UP_REQUESTS = 120;
+
+    /// The share of the warm-up's rate that the demo sends. The rest is left to the JIT compiler and to storage.
+    private static final double SUSTAINED = 0.75;
+
+    private static final double DUPLICATES = 0.05;
+    private static final Duration LIVE = Duration.ofMillis(500);
+    private static final Duration STORED_LIMIT = Duration.ofMinutes(2);
+    private static final long LOOK_MILLIS = 100;
+
+    private static final List<String> QUERIES = List.of(
+            "select service_name, count(*) as records, max(event_time) as latest\n"
+                    + "from logs group by 1 order by 2 desc, 1 limit 5",
+            "select name, count(*) as spans,\n"
+                    + "       quantile_cont(epoch_ns(end_time) - epoch_ns(start_time), 0.99) / 1e6 as p99_ms\n"
+                    + "from traces group by 1 order by 2 desc, 1 limit 5",
+            "select name, type, count(*) as points from metrics group by 1, 2 order by 3 desc, 1 limit 5");
+
+    private final NodeRuntime node;
+    private final @Nullable BrokerProcess broker;
+    private final Optional<DemoLake> lake;
+    private final PrintWriter out;
+    private final Duration traffic;
+    private final SystemClocks clocks = new SystemClocks();
+    private final boolean terminal = System.console() != null && System.console().isTerminal();
+
+    /// The counts of one signal. `sent` includes repeats.
+    ///
+    /// @param stored rows that SQL finds
+    /// @param distinct different rows among them
+    /// @param dropped rows that the node counted as duplicates
+    private record Books(Signal signal, LoadCounts counts, long stored, long distinct, long dropped) {
+        long sent() {
+            return counts.rowsSent() + counts.duplicateRows();
+        }
+
+        long acknowledged() {
+            return counts.rowsAcknowledged() + counts.duplicateRows();
+        }
+
+        long lost() {
+            return Math.max(0, counts.rowsAcknowledged() - distinct);
+        }
+
+        long twice() {
+            return stored - distinct;
+        }
+
+        /// Whether nothing is lost or stored twice, and all counts agree. If a request had to be retried, the node may
+        /// have counted more duplicates than the client knows of.
+        boolean right() {
+            boolean balanced = sent() == acknowledged() && acknowledged() == stored + dropped;
+            return lost() == 0 && twice() == 0 && (balanced || counts.requestsRetried() > 0);
+        }
+    }
+
+    /// @param node not started yet; the caller stops it
+    /// @param broker the node reads from it; null to send nothing through Kafka
+    /// @param lake the node stores its rows there
+    public Demo(
+            NodeRuntime node, @Nullable BrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
+            Duration traffic) {
+        this.lake = lake;
+        this.node = node;
+        this.broker = broker;
+        this.out = out;
+        this.traffic = traffic;
+    }
+
+    /// @return whether every acknowledged row is stored exactly once
+    public boolean run() throws CommandException, IOException, InterruptedException {
+        long begun = clocks.monotonicNanos();
+        if (broker != null) {
+            for (Signal signal : Signal.values()) {
+                broker.create("otlp_" + signal.label() + "_" + TenantId.DEFAULT, PARTITIONS);
+            }
+        }
+        say("starting a node: gateway, WAL, storage and Postgres in one process …");
+        node.start();
+        say(String.format(Locale.ROOT, "%s   (%.1f s)", node.readyLine(), (clocks.monotonicNanos() - begun) / 1e9));
+        try (AdminClient admin = new AdminClient(
+                String.valueOf(node.doors().get("admin")), Optional.empty(), Optional.empty())) {
+            say("warming up …");
+            node.awaitEmbeddedPostgres();
+            // The first query waits until the SQL engine is loaded.
+            row(admin, "select count(*) as stored from logs");
+            List<LoadReport> warmUp =
+                    send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
+            double rowsPerSecond = sustainedRate(warmUp);
+            say(String.format(
+                    Locale.ROOT,
+                    "sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
+                            + " and HTTP twice",
+                    rowsPerSecond,
+                    traffic.toSeconds(),
+                    broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",
+                    DUPLICATES * 100));
+            List<LoadReport> measured =
+                    send(options -> options.rowsPerSecond(rowsPerSecond / warmUp.size()).duration(traffic), true);
+            List<LoadReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
+            boolean complete = awaitStored(admin, reports);
+            List<Books> books = books(admin, reports);
+            print(books, measured);
+            for (String query : QUERIES) {
+                say("\n" + query.replace("\n", "\n  ") + ";");
+                admin.query(query, "table", System.out);
+            }
+            Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
+            return verdict(books, complete) && (lake.isEmpty() || lake.get().show(stored, out));
+        }
+    }
+
+    private void say(String line) {
+        out.println(line);
+        out.flush();
+    }
+
+    /// Whole thousands of rows a second, for all doors together.
+    private static double sustainedRate(List<LoadReport> warmUp) {
+        double slowest = warmUp.stream().mapToDouble(LoadReport::rowsPerSecond).min().orElseThrow();
+        return Math.clamp(Math.floor(slowest * warmUp.size() * SUSTAINED / 1000) * 1000, 1000, MAX_ROWS_PER_SECOND);
+    }
+
+    /// Sends through all doors at once.
+    ///
+    /// @param amount sets how much each door gets
+    /// @param isShown whether the progress is printed
+    private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown)
+            throws InterruptedException {
+        SecureRandom random = new SecureRandom();
+        Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
+        targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));
+        targets.put(Protocol.HTTP, String.valueOf(node.doors().get("http")));
+        if (broker != null) {
+            targets.put(Protocol.KAFKA, broker.address());
+        }
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<LoadRun> runs = targets.entrySet().stream()
+                    .map(target -> new LoadRun(
+                            amount.apply(load(target.getKey(), target.getValue(), random.nextLong())).build(),
+                            clocks,
+                            threads,
+                            random))
+                    .toList();
+            try {
+                runs.forEach(LoadRun::start);
+                watch(runs, isShown);
+                return runs.stream().map(LoadRun::report).toList();
+            } finally {
+                runs.forEach(LoadRun::close);
+            }
+        }
+    }
+
+    private void watch(List<LoadRun> runs, boolean isShown) throws InterruptedException {
+        long before = 0;
+        for (LoadRun run : runs) {
+            while (!run.finished()) {
+                run.await(LIVE);
+                LoadCounts now = runs.stream()
+                        .map(each -> each.progress().counts())
+                        .reduce(LoadCounts.NONE, LoadCounts::plus);
+                // The last interval is cut short, so its rate would be too low.
+                if (isShown && !run.finished()) {
+                    live(runs.getFirst().progress().elapsed(), now, now.rowsAcknowledged() - before);
+                }
+                before = now.rowsAcknowledged();
+            }
+        }
+        if (terminal && isShown) {
+            say("");
+        }
+    }
+
+    private static LoadOptions.Builder load(Protocol protocol, String address, long seed) {
+        return LoadOptions.to(address, protocol)
+                .rowsPerRequest(ROWS_PER_REQUEST)
+                .connections(protocol == Protocol.GRPC ? GRPC_CONNECTIONS : OTHER_CONNECTIONS)
+                // Two equal Kafka records are two events, so none is sent twice.
+                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES)
+                .seed(seed);
+    }
+
+    /// Prints the progress. On a terminal, each line replaces the last one.
+    private void live(Duration elapsed, LoadCounts counts, long rows) {
+        String line = String.format(
+                Locale.ROOT,
+                "%5.1f s   %,9.0f rows/s   acknowledged %,d   sent twice %,d   followers behind %,d KiB",
+                elapsed.toMillis() / 1e3,
+                rows / (LIVE.toMillis() / 1e3),
+                counts.rowsAcknowledged(),
+                counts.duplicateRows(),
+                node.followerLagBytes() >> 10);
+        if (terminal) {
+            out.print("\r" + line + "\u001b[K");
+            out.flush();
+        } else {
+            say(line);
+        }
+    }
+
+    /// Waits until storage has all acknowledged rows, and the followers have caught up.
+    private boolean awaitStored(AdminClient admin, List<LoadReport> reports)
+            throws CommandException, IOException, InterruptedException {
+        long end = clocks.monotonicNanos() + STORED_LIMIT.toNanos();
+        while (clocks.monotonicNanos() - end < 0) {
+            boolean allRead = broker == null || broker.isReadBy(GROUP);
+            boolean followed = allRead && node.followerLagBytes() == 0;
+            if (followed && books(admin, reports).stream().allMatch(book -> book.lost() == 0)) {
+                return true;
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+        return false;
+    }
+
+    private List<Books> books(AdminClient admin, List<LoadReport> reports)
+            throws CommandException, IOException, InterruptedException {
+        String runs = reports.stream().map(report -> "'" + report.runId() + "'").collect(Collectors.joining(", "));
+        List<Books> books = new ArrayList<>();
+        for (Signal signal : Signal.values()) {
+            LoadCounts counts = reports.stream()
+                    .map(report -> report.signals().get(signal))
+                    .map(SignalReport::counts)
+                    .reduce(LoadCounts.NONE, LoadCounts::plus);
+            Map<String, ?> found = row(admin, "select count(*) as stored,"
+                    + " count(distinct attributes['load.run'] || '/' || attributes['load.seq']) as different from "
+                    + signal.label() + " where attributes['load.run'] in (" + runs + ")");
+            books.add(new Books(
+                    signal, counts, number(found, "stored"), number(found, "different"), node.duplicateRows(signal)));
+        }
+        return books;
+    }
+
+    private static Map<String, ?> row(AdminClient admin, String sql)
+            throws CommandException, IOException, InterruptedException {
+        ByteArrayOutputStream answer = new ByteArrayOutputStream();
+        admin.query(sql, "json", answer);
+        return JsonObject.readFirst(new ByteArrayInputStream(answer.toByteArray()));
+    }
+
+    private static long number(Map<String, ?> row, String name) {
+        return row.get(name) instanceof Number number ? number.longValue() : 0;
+    }
+
+    private void print(List<Books> books, List<LoadReport> reports) {
+        String columns = "%-8s %12s %14s %12s %12s %8s %14s";
+        String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
+        say("");
+        say(String.format(Locale.ROOT, columns, "", "sent", "acknowledged", "stored", "duplicates", "lost",
+                "stored twice"));
+        for (Books book : books) {
+            say(String.format(
+                    Locale.ROOT, numbers, book.signal().label(), book.sent(),
+                    book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice()));
+        }
+        for (LoadReport report : reports) {
+            say(String.format(
+                    Locale.ROOT,
+                    "%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
+                    report.protocol().label(),
+                    report.rowsPerSecond(),
+                    report.protocol() == Protocol.KAFKA ? "by the broker" : "forced to the disk before each answer",
+                    report.latency().p50Nanos() / 1e6,
+                    report.latency().p99Nanos() / 1e6));
+            if (!report.firstRefusal().isEmpty()) {
+                say("refused: " + report.firstRefusal());
+            }
+        }
+    }
+
+    private boolean verdict(List<Books> books, boolean complete) {
+        boolean right = complete && books.stream().allMatch(Books::right);
+        say("");
+        say(right
+                ? "every acknowledged row is stored exactly once: sent = acknowledged = stored + duplicates"
+                : complete
+                        ? "the counts do not agree: see the table"
+                        : "storage did not have everything within " + STORED_LIMIT.toSeconds() + " s");
+        return right;
+    }
+}

@@ -1,0 +1,137 @@
+package io.openwit.cli.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.cli.load.Answer;
+import io.openwit.cli.load.Export;
+import io.openwit.cli.load.GrpcSender;
+import io.openwit.cli.load.HttpSender;
+import io.openwit.cli.load.Sender;
+import io.openwit.config.ConfigKeys;
+import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+
+/// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequests] through the
+/// gRPC and HTTP doors, at rates that rise and fall, and repeat some requests. Used by one thread.
+public final class ShopTraffic implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(ShopTraffic.class.getName());
+    private static final long TICK_NANOS = 250_000_000L;
+    private static final long TIMEOUT_NANOS = 10_000_000_000L;
+    private static final int TICKS_PER_METRICS = 8;
+    private static final double REPEATED = 0.04;
+
+    /// A tenant sends this share of its peak at the least.
+    private static final double TROUGH = 0.25;
+
+    /// Far above the traffic, so that they show in the console and refuse nothing.
+    private static final String QUOTAS = """
+            quotas:
+              shop: {rows_per_second: 2000}
+              mobile: {bytes_per_second: 256KiB, connections: 10}
+            """;
+
+    private final Clocks clocks;
+    private final RandomGenerator random = new SplittableRandom();
+    private final ShopRequests requests = new ShopRequests(random);
+    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final ByteSink protobuf = new ByteSink(ByteSink.MAX_BYTES);
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Sender grpc;
+    private final Sender http;
+    private final List<Client> clients;
+    private long ticks;
+
+    /// @param peakOrders in one tick
+    /// @param periodTicks from one peak to the next
+    private record Client(TenantId tenant, Sender door, int peakOrders, int periodTicks) {}
+
+    /// @param doors of a node that has the [#settings]: names and their HOST:PORT
+    public ShopTraffic(Map<String, String> doors, Clocks clocks) {
+        this.clocks = clocks;
+        grpc = new GrpcSender(URI.create("grpc://" + doors.get("grpc")), Optional.empty(), Map.of(), threads);
+        http = new HttpSender(URI.create("http://" + doors.get("http")), Optional.empty(), Map.of(), clocks, threads);
+        clients = List.of(
+                new Client(new TenantId("shop"), grpc, 14, 360),
+                new Client(new TenantId("mobile"), http, 6, 148),
+                new Client(new TenantId("billing"), http, 4, 1_000));
+    }
+
+    /// Writes the quotas to a file in the directory, and returns the settings that the node needs.
+    public static List<String> settings(Path directory) throws IOException {
+        Path quotas = Files.writeString(directory.resolve("quotas.yaml"), QUOTAS);
+        return List.of(
+                ConfigKeys.TOKENS_FILE.name() + "=" + quotas, ConfigKeys.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
+    }
+
+    /// Sends until the thread is interrupted. A slow node slows the traffic down.
+    public void run() throws InterruptedException {
+        while (!Thread.interrupted()) {
+            long begun = clocks.monotonicNanos();
+            tick();
+            TimeUnit.NANOSECONDS.sleep(TICK_NANOS - (clocks.monotonicNanos() - begun));
+        }
+        throw new InterruptedException("the traffic was asked to end");
+    }
+
+    /// Sends the rows of a quarter of a second.
+    public void tick() throws InterruptedException {
+        for (Client client : clients) {
+            double wave = (1 + Math.sin(2 * Math.PI * ticks / client.periodTicks)) / 2;
+            double activity = TROUGH + (1 - TROUGH) * wave;
+            int orders = Math.max(1, (int) (client.peakOrders * activity + random.nextDouble()));
+            for (Map.Entry<Signal, String> request : requests.orders(orders, clocks.wallNanos()).entrySet()) {
+                send(client, request.getKey(), request.getValue());
+            }
+            if (ticks % TICKS_PER_METRICS == 0) {
+                send(client, Signal.METRICS, requests.metrics(activity, clocks.wallNanos()));
+            }
+        }
+        ticks++;
+    }
+
+    private void send(Client client, Signal signal, String json) throws InterruptedException {
+        byte[] text = json.getBytes(UTF_8);
+        protobuf.clear();
+        try {
+            transcoder.toProtobuf(signal, text, 0, text.length, protobuf);
+        } catch (MalformedRequestException e) {
+            throw new IllegalStateException("the demo has written a request that is not OTLP", e);
+        }
+        // The sender may still read the body after a time-out, so the body is a copy.
+        ByteBuffer body = ByteBuffer.wrap(Arrays.copyOf(protobuf.array(), protobuf.length()));
+        Export export = new Export(signal, Optional.of(client.tenant), body, false);
+        for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
+            // A visitor may drain the node in the console, which then shows the refusals.
+            if (!(client.door.send(export, TIMEOUT_NANOS) instanceof Answer.Acknowledged)) {
+                LOG.log(Level.FINE, "request not acknowledged: tenant={0}", client.tenant);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        grpc.close();
+        http.close();
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,26 @@
+package io.openwit.cli.load;
+
+/// The answer to one attempt to send a request.
+public sealed interface Answer {
+    /// The server accepted the request, except for the rejected rows.
+    ///
+    /// @param rejected 0 or more
+    /// @param why empty if no row was rejected
+    record Acknowledged(long rejected, String why) implements Answer {}
+
+    /// The request was not acknowledged, or its result is unknown. The same bytes can be sent again.
+    ///
+    /// @param delayNanos the delay that the server asked for; -1 if it asked for none
+    /// @param throttled whether the server answered, and asked for a later attempt
+    record Again(long delayNanos, boolean throttled, String why) implements Answer {
+        static final long NO_DELAY = -1;
+
+        /// There was no answer: the connection was refused or broke, or the time was up.
+        static Again unanswered(String why) {
+            return new Again(NO_DELAY, false, why);
+        }
+    }
+
+    /// The request was refused for good. Another attempt would not help.
+    record Refused(String why) implements Answer {}
+}

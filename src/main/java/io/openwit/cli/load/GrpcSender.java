@@ -1,0 +1,189 @@
+package io.openwit.cli.load;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptors;
+import io.grpc.Drainable;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.KnownLength;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.Signal;
+import io.openwit.base.net.GrpcChannels;
+import io.openwit.base.net.Hosts;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// OTLP/gRPC over a connection of its own. Sends the bytes of a request as they are.
+///
+/// Source: OTLP specification, "OTLP/gRPC Response" and "OTLP/gRPC Throttling", for the answers after which a request
+/// can be sent again.
+public final class GrpcSender implements Sender {
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
+    private static final Metadata.Key<byte[]> DETAILS =
+            Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    private static final Metadata.Key<String> TENANT =
+            Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+    private static final Map<Signal, MethodDescriptor<Bytes, byte[]>> METHODS = methods();
+
+    private final ManagedChannel channel;
+    private final Metadata metadata = new Metadata();
+
+    /// @param tls for a target with TLS; empty for the JVM's trust store
+    /// @param headers sent with every request
+    public GrpcSender(URI target, Optional<ClientTls> tls, Map<String, String> headers, Executor executor) {
+        headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+        // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
+        ChannelCredentials credentials = LoadOptions.isEncrypted(target)
+                ? NettySslContextChannelCredentials.create(tls.orElseGet(ClientTls::ofJvm).forGrpc())
+                : InsecureChannelCredentials.create();
+        channel = GrpcChannels.to(String.valueOf(Hosts.of(target)), Hosts.portOf(target), credentials, Optional.empty())
+                .disableRetry()
+                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .executor(executor)
+                .build();
+    }
+
+    private static Map<Signal, MethodDescriptor<Bytes, byte[]>> methods() {
+        Map<Signal, MethodDescriptor<Bytes, byte[]>> methods = new EnumMap<>(Signal.class);
+        for (Signal signal : Signal.values()) {
+            methods.put(signal, MethodDescriptor.<Bytes, byte[]>newBuilder()
+                    .setType(MethodDescriptor.MethodType.UNARY)
+                    .setFullMethodName(GrpcMethod.export(signal).fullName())
+                    .setRequestMarshaller(new BytesMarshaller())
+                    .setResponseMarshaller(new AnswerMarshaller())
+                    .build());
+        }
+        return methods;
+    }
+
+    @Override
+    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+        MethodDescriptor<Bytes, byte[]> method = METHODS.get(request.signal());
+        if (method == null) {
+            throw new IllegalStateException("no method for " + request.signal());
+        }
+        ByteBuffer body = request.body();
+        Bytes bytes = new Bytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        byte[] response;
+        try {
+            CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, NANOSECONDS)
+                    .withCompression(request.gzip() ? "gzip" : null);
+            response = ClientCalls.blockingUnaryCall(callsFor(request), method, options, bytes);
+        } catch (StatusRuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("the request was abandoned");
+            }
+            return answer(e.getStatus(), e.getTrailers());
+        }
+        try {
+            AnswerReader.PartialSuccess partial = AnswerReader.exportResponse(response);
+            return new Answer.Acknowledged(partial.rejected(), partial.message());
+        } catch (IOException e) {
+            return Answer.Again.unanswered("OK with an undecodable response: " + e.getMessage());
+        }
+    }
+
+    private Channel callsFor(Export request) {
+        Metadata headers = new Metadata();
+        headers.merge(metadata);
+        request.tenant().ifPresent(tenant -> headers.put(TENANT, tenant.value()));
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    private Answer answer(Status status, @Nullable Metadata trailers) {
+        String said = TlsFailure.words(status.getCause()).orElse(status.getDescription());
+        String why = status.getCode() + (said == null ? "" : ": " + said);
+        byte[] details = trailers == null ? null : trailers.get(DETAILS);
+        long delay = Answer.Again.NO_DELAY;
+        if (details != null) {
+            try {
+                delay = AnswerReader.status(details).retryDelayNanos();
+            } catch (IOException e) {
+                why += " (with undecodable details: " + e.getMessage() + ")";
+            }
+        }
+        return switch (status.getCode()) {
+            case UNAVAILABLE -> {
+                // Otherwise the channel waits up to two minutes before it tries to reach the target again.
+                channel.resetConnectBackoff();
+                yield new Answer.Again(delay, delay >= 0, why);
+            }
+            case RESOURCE_EXHAUSTED ->
+                delay >= 0 ? new Answer.Again(delay, true, why) : new Answer.Refused(why);
+            case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new Answer.Again(delay, false, why);
+            case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
+                    UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
+                new Answer.Refused(why);
+        };
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+    }
+
+    private record Bytes(byte[] array, int offset, int length) {}
+
+    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<Bytes> {
+        @Override
+        public InputStream stream(Bytes value) {
+            return new BytesStream(value);
+        }
+
+        @Override
+        public Bytes parse(InputStream stream) {
+            throw new UnsupportedOperationException("a client does not read requests");
+        }
+    }
+
+    /// Tells gRPC its length, and copies its bytes once.
+    private static final class BytesStream extends ByteArrayInputStream implements Drainable, KnownLength {
+        BytesStream(Bytes bytes) {
+            super(bytes.array, bytes.offset, bytes.length);
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            return (int) transferTo(target);
+        }
+    }
+
+    private static final class AnswerMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+        @Override
+        public InputStream stream(byte[] value) {
+            throw new UnsupportedOperationException("a client does not write responses");
+        }
+
+        @Override
+        public byte[] parse(InputStream stream) {
+            try (stream) {
+                return stream.readAllBytes();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,163 @@
+package io.openwit.cli.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.net.Hosts;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFailure;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.zip.GZIPOutputStream;
+
+/// OTLP/HTTP with protobuf bodies over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
+///
+/// Source: OTLP specification, "OTLP/HTTP Response", for the answers after which a request can be sent again.
+public final class HttpSender implements Sender {
+    private static final String PROTOBUF = "application/x-protobuf";
+    private static final int MAX_RESPONSE_BYTES = 4 << 20;
+    private static final int MAX_REASON_CHARS = 300;
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final long MAX_RETRY_AFTER_SECONDS = 1_000_000_000;
+
+    private final HttpClient client;
+    private final String base;
+    private final Map<String, String> headers;
+    private final Clocks clocks;
+
+    /// @param tls for a target with TLS; empty for the JVM's trust store
+    /// @param headers sent with every request
+    public HttpSender(
+            URI target, Optional<ClientTls> tls, Map<String, String> headers, Clocks clocks, Executor executor) {
+        String path = target.getPath() == null ? "" : target.getPath().replaceAll("/+$", "");
+        base = (LoadOptions.isEncrypted(target) ? "https://" : "http://") + target.getRawAuthority() + path + "/v1/";
+        this.headers = headers;
+        this.clocks = clocks;
+        HttpClient.Builder builder = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(CONNECT_TIMEOUT)
+                .executor(executor);
+        tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
+        client = builder.build();
+    }
+
+    @Override
+    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+        URI address;
+        try {
+            address = Hosts.resolved(URI.create(base + request.signal().label()));
+        } catch (UnknownHostException e) {
+            return Answer.Again.unanswered("unknown host: " + e.getMessage());
+        }
+        HttpRequest.Builder builder = HttpRequest.newBuilder(address)
+                .header("Content-Type", PROTOBUF)
+                .POST(new BorrowedBody(request.gzip() ? gzip(request.body()) : request.body()));
+        if (request.gzip()) {
+            builder.header("Content-Encoding", "gzip");
+        }
+        headers.forEach(builder::header);
+        request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
+        CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
+                builder.build(),
+                HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
+        try {
+            return answer(response.get(timeoutNanos, NANOSECONDS));
+        } catch (TimeoutException e) {
+            response.cancel(true);
+            return Answer.Again.unanswered("no answer within " + timeoutNanos / 1_000_000 + " ms");
+        } catch (InterruptedException e) {
+            response.cancel(true);
+            throw e;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException cause) {
+                return Answer.Again.unanswered(TlsFailure.words(cause).orElseGet(cause::toString));
+            }
+            throw new IllegalStateException("cannot send to " + address, e.getCause());
+        }
+    }
+
+    private static ByteBuffer gzip(ByteBuffer body) {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        } catch (IOException e) {
+            throw new UncheckedIOException("a stream in memory failed", e);
+        }
+        return ByteBuffer.wrap(packed.toByteArray());
+    }
+
+    private Answer answer(HttpResponse<byte[]> response) {
+        int code = response.statusCode();
+        if (code / 100 == 2) {
+            try {
+                AnswerReader.PartialSuccess partial = AnswerReader.exportResponse(response.body());
+                return new Answer.Acknowledged(partial.rejected(), partial.message());
+            } catch (IOException e) {
+                return Answer.Again.unanswered(code + " with an undecodable response: " + e.getMessage());
+            }
+        }
+        String why = code + reason(response);
+        if (code == 429 || code == 502 || code == 503 || code == 504) {
+            String retryAfter = response.headers().firstValue("Retry-After").orElse("");
+            return new Answer.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
+        }
+        return new Answer.Refused(why);
+    }
+
+    /// Reads both forms of RFC 9110: seconds, and a date.
+    ///
+    /// @return the remaining delay; -1 if the value has neither form
+    static long retryAfterNanos(String header, long wallNanos) {
+        String value = header.trim();
+        if (value.matches("[0-9]{1,18}")) {
+            return Math.min(Long.parseLong(value), MAX_RETRY_AFTER_SECONDS) * 1_000_000_000;
+        }
+        try {
+            ZonedDateTime date = ZonedDateTime.parse(value, DateTimeFormatter.RFC_1123_DATE_TIME);
+            long seconds = date.toEpochSecond() - wallNanos / 1_000_000_000;
+            return Math.clamp(seconds, 0, MAX_RETRY_AFTER_SECONDS) * 1_000_000_000;
+        } catch (DateTimeParseException e) {
+            // Treated like a missing header, so the backoff decides.
+            return Answer.Again.NO_DELAY;
+        }
+    }
+
+    private static String reason(HttpResponse<byte[]> response) {
+        byte[] body = response.body();
+        if (body.length == 0) {
+            return "";
+        }
+        String text = new String(body, UTF_8);
+        if (response.headers().firstValue("Content-Type").orElse("").startsWith(PROTOBUF)) {
+            try {
+                text = AnswerReader.status(body).message();
+            } catch (IOException e) {
+                text = "undecodable status: " + e.getMessage();
+            }
+        }
+        return ": " + text.substring(0, Math.min(text.length(), MAX_REASON_CHARS)).replaceAll("\\p{Cntrl}", " ");
+    }
+
+    @Override
+    public void close() {
+        client.shutdownNow();
+    }
+}

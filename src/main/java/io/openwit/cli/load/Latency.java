@@ -1,0 +1,7 @@
+package io.openwit.cli.load;
+
+/// The time from when a request was due until it was acknowledged, in nanoseconds. All values are 0 if no request was
+/// acknowledged.
+///
+/// The percentiles are upper bounds, at most 1/16 above the true value.
+public record Latency(long p50Nanos, long p99Nanos, long p999Nanos, long maxNanos) {}

@@ -1,0 +1,11 @@
+package io.openwit.cli.load;
+
+import java.time.Duration;
+
+/// The progress of a run. Cheap to take.
+///
+/// @param elapsed since the run began
+/// @param counts of all signals
+/// @param latency of all requests so far
+/// @param trouble the last retryable failure or refusal; empty if there was none
+public record LoadProgress(Duration elapsed, LoadCounts counts, Latency latency, String trouble) {}

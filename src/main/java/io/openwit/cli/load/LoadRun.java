@@ -1,0 +1,437 @@
+package io.openwit.cli.load;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// One run of load. Sends requests with unique rows, and records for each row whether it was acknowledged.
+///
+/// A row counts as acknowledged only if its request was answered with OK and no row of it was rejected. After a
+/// retryable failure, or without an answer, the same bytes are sent again. The delay is the one that the server asked
+/// for, or else a backoff from 50 ms to 2 s with jitter. This goes on until the request is acknowledged or refused for
+/// good, or until `duration` and `grace` are over. Then its rows are reported as unacknowledged. A run continues when a
+/// target dies and returns on the same port.
+///
+/// Design note: a connection has lanes. Each lane is a task of the executor with one request in flight. There is one
+/// lane if the acknowledgements set the pace, and [#LANES_AT_A_RATE] over gRPC if a rate is set. At a rate, a request's
+/// latency counts from the moment when it was due, so that a stalled target cannot hide its stall. All lanes draw
+/// request numbers from one counter. The number decides signal, tenant, rows and content.
+///
+/// Thread-safe. The tasks block, so the executor should run each on a virtual thread.
+public final class LoadRun implements AutoCloseable {
+    /// Requests in flight on one gRPC connection if a rate is set. An HTTP/1.1 connection has one.
+    public static final int LANES_AT_A_RATE = 8;
+
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
+    private static final long NANOS_PER_ROW_AT_MAX = 1_000;
+
+    private final LoadOptions options;
+    private final Clocks clocks;
+    private final Executor executor;
+    private final RandomGenerator random;
+    private final long cpuStart;
+    private final Map<Signal, SignalTally> tallies = new EnumMap<>(Signal.class);
+    private final LatencyHistogram latencies = new LatencyHistogram();
+    private final AtomicLong nextRequest = new AtomicLong();
+    private final List<Sender> senders = new ArrayList<>();
+    private final AtomicInteger lanesLeft = new AtomicInteger();
+    private final CountDownLatch finished = new CountDownLatch(1);
+    private final AtomicReference<String> firstRefusal = new AtomicReference<>("");
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private volatile String lastDelay = "";
+    private volatile String lastUnanswered = "";
+
+    // The two ends of the run by the monotonic clock, and whether it is held. Guarded by the lock, which signals every
+    // change.
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private boolean started;
+    private boolean held;
+    private volatile long startedNanos;
+    private volatile long startedWallNanos;
+    private volatile long beginUntilNanos;
+    private volatile long giveUpNanos;
+    private volatile long finishedNanos;
+    private volatile long cpuFinished;
+
+    /// Makes a run that does nothing before [#start].
+    ///
+    /// @param executor runs each lane and the callbacks of the transports; should use virtual threads, without a limit
+    /// @param random for the jitter of the delays; the content depends only on the seed in the options
+    public LoadRun(LoadOptions options, Clocks clocks, Executor executor, RandomGenerator random) {
+        this.options = options;
+        this.clocks = clocks;
+        this.executor = executor;
+        this.random = random;
+        for (Signal signal : options.signals()) {
+            tallies.put(signal, new SignalTally(options.rowsPerRequest()));
+        }
+        cpuStart = processCpuNanos();
+        startedNanos = clocks.monotonicNanos();
+        startedWallNanos = clocks.wallNanos();
+    }
+
+    /// Opens the connections, begins to send, and returns at once. The report tells whether the target can be reached.
+    ///
+    /// @throws IllegalStateException the run was started before
+    public void start() {
+        int lanesPerConnection = lanesPerConnection();
+        List<SplittableRandom> jitters;
+        lock.lock();
+        try {
+            if (started) {
+                throw new IllegalStateException("the run was started before: " + options.runId());
+            }
+            started = true;
+            startedNanos = clocks.monotonicNanos();
+            startedWallNanos = clocks.wallNanos();
+            beginUntilNanos = startedNanos + options.duration().toNanos();
+            giveUpNanos = beginUntilNanos + options.grace().toNanos();
+            openSenders();
+            jitters = IntStream.range(0, options.connections() * lanesPerConnection)
+                    .mapToObj(lane -> new SplittableRandom(random.nextLong()))
+                    .toList();
+            lanesLeft.set(jitters.size());
+        } finally {
+            lock.unlock();
+        }
+        for (int lane = 0; lane < jitters.size(); lane++) {
+            Lane work = new Lane(senders.get(lane % senders.size()), jitters.get(lane));
+            executor.execute(work);
+        }
+    }
+
+    private int lanesPerConnection() {
+        return switch (options.protocol()) {
+            case GRPC -> options.rowsPerSecond() > 0 ? LANES_AT_A_RATE : 1;
+            case HTTP, KAFKA -> 1;
+        };
+    }
+
+    private void openSenders() {
+        Map<String, String> headers = new LinkedHashMap<>();
+        options.token().ifPresent(token -> headers.put("authorization", "Bearer " + token));
+        switch (options.protocol()) {
+            case GRPC -> {
+                for (int i = 0; i < options.connections(); i++) {
+                    senders.add(new GrpcSender(options.target(), options.tls(), headers, executor));
+                }
+            }
+            // One client serves all lanes. It opens a connection for each request in flight, and each lane has one.
+            case HTTP -> senders.add(new HttpSender(options.target(), options.tls(), headers, clocks, executor));
+            case KAFKA -> senders.add(new KafkaSender(options.target(), options.requestTimeout()));
+        }
+    }
+
+    /// Starts no further requests. Those that were started are still waited for and sent again, for the `grace` of the
+    /// options.
+    public void stop() {
+        long now = clocks.monotonicNanos();
+        endAt(now, now + options.grace().toNanos());
+    }
+
+    /// Starts no further requests until this is called again with false. Those that were started go on. Meant for runs
+    /// without a rate: at a rate, the requests that became due meanwhile are sent at once afterwards.
+    public void hold(boolean hold) {
+        lock.lock();
+        try {
+            held = hold;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Ends the run at once. Requests in flight are cut off and stay unacknowledged. Does not wait.
+    @Override
+    public void close() {
+        long now = clocks.monotonicNanos();
+        endAt(now, now);
+        lock.lock();
+        try {
+            senders.forEach(Sender::close);
+            if (!started) {
+                started = true;
+                finish();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void endAt(long beginUntil, long giveUp) {
+        lock.lock();
+        try {
+            if (started) {
+                beginUntilNanos = Math.min(beginUntilNanos, beginUntil);
+                giveUpNanos = Math.min(giveUpNanos, giveUp);
+                changed.signalAll();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Waits until the last request is answered or abandoned: at most `duration`, `grace` and one request's timeout.
+    ///
+    /// @return false if the run has not finished within `limit`
+    public boolean await(Duration limit) throws InterruptedException {
+        return finished.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    public boolean finished() {
+        return finished.getCount() == 0;
+    }
+
+    public LoadProgress progress() {
+        throwFailure();
+        LoadCounts total =
+                tallies.values().stream().map(SignalTally::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
+        return new LoadProgress(elapsed(), total, latencies.snapshot(), lastTrouble());
+    }
+
+    /// The report so far. It can be taken at any time, and is final when the run has finished.
+    ///
+    /// @throws IllegalStateException a bug in this program ended the run
+    public LoadReport report() {
+        throwFailure();
+        boolean over = finished();
+        Map<Signal, LoadReport.SignalReport> signals = new LinkedHashMap<>();
+        for (Signal signal : options.signals()) {
+            signals.put(signal, tally(signal).report());
+        }
+        return new LoadReport(
+                options.runId(),
+                options.target().toString(),
+                options.protocol(),
+                over,
+                Instant.ofEpochSecond(startedWallNanos / 1_000_000_000, startedWallNanos % 1_000_000_000),
+                elapsed(),
+                Duration.ofNanos((over ? cpuFinished : processCpuNanos()) - cpuStart),
+                latencies.snapshot(),
+                signals,
+                Objects.requireNonNullElse(firstRefusal.get(), ""),
+                lastTrouble());
+    }
+
+    /// Keeps both kinds of trouble, so that a server that asks for a later attempt does not hide one that does not
+    /// answer.
+    private String lastTrouble() {
+        return Stream.of(lastUnanswered, lastDelay).filter(why -> !why.isEmpty()).collect(Collectors.joining("; "));
+    }
+
+    private Duration elapsed() {
+        return Duration.ofNanos((finished() ? finishedNanos : clocks.monotonicNanos()) - startedNanos);
+    }
+
+    private void throwFailure() {
+        Throwable cause = failure.get();
+        if (cause != null) {
+            throw new IllegalStateException("the run " + options.runId() + " failed", cause);
+        }
+    }
+
+    private SignalTally tally(Signal signal) {
+        SignalTally tally = tallies.get(signal);
+        if (tally == null) {
+            throw new IllegalStateException("not a signal of this run: " + signal);
+        }
+        return tally;
+    }
+
+    private void laneEnded() {
+        if (lanesLeft.decrementAndGet() == 0) {
+            lock.lock();
+            try {
+                senders.forEach(Sender::close);
+                finish();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    private void finish() {
+        finishedNanos = clocks.monotonicNanos();
+        cpuFinished = processCpuNanos();
+        finished.countDown();
+    }
+
+    /// Waits until `due` by the monotonic clock.
+    ///
+    /// @param gettingReady whether a new request is about to start, rather than another attempt for an earlier one
+    /// @return false if the run ends before that
+    private boolean waitUntil(long due, boolean gettingReady) throws InterruptedException {
+        lock.lock();
+        try {
+            while (true) {
+                long now = clocks.monotonicNanos();
+                long end = gettingReady ? beginUntilNanos : giveUpNanos;
+                if (now - end >= 0) {
+                    return false;
+                }
+                boolean holds = gettingReady && held;
+                if (now - due >= 0 && !holds) {
+                    return true;
+                }
+                changed.awaitNanos(holds ? end - now : Math.min(due - now, end - now));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static long processCpuNanos() {
+        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
+    }
+
+    /// Takes one request after the other, and sends each until it has a result.
+    private final class Lane implements Runnable {
+        private final Sender sender;
+        private final SplittableRandom jitter;
+        private final OtlpGenerator generator;
+
+        Lane(Sender sender, SplittableRandom jitter) {
+            this.sender = sender;
+            this.jitter = jitter;
+            double rate = options.rowsPerSecond() / options.signals().size();
+            long nanosPerRow = rate > 0 ? (long) (1e9 / rate) : NANOS_PER_ROW_AT_MAX;
+            generator = new OtlpGenerator(options.runId(), options.seed(), startedWallNanos, nanosPerRow);
+        }
+
+        @Override
+        public void run() {
+            try {
+                boolean more = true;
+                while (more) {
+                    more = nextRequest();
+                }
+            } catch (InterruptedException e) {
+                // The executor is shutting down, which ends the run. Requests in flight stay unacknowledged.
+                Thread.currentThread().interrupt();
+            } catch (RuntimeException | Error e) {
+                failure.compareAndSet(null, e);
+                close();
+            } finally {
+                laneEnded();
+            }
+        }
+
+        /// @return false if the run starts no further requests
+        private boolean nextRequest() throws InterruptedException {
+            long number = nextRequest.getAndIncrement();
+            long inSignal = number / options.signals().size();
+            if (number >= options.maxRequests() || inSignal >= RowFates.MAX_REQUESTS) {
+                return false;
+            }
+            long due = options.rowsPerSecond() > 0
+                    ? startedNanos + (long) (number * (options.rowsPerRequest() / options.rowsPerSecond()) * 1e9)
+                    : clocks.monotonicNanos();
+            if (!waitUntil(due, true)) {
+                return false;
+            }
+            // Without a rate, a request is due when the run lets it start.
+            long began = options.rowsPerSecond() > 0 ? due : clocks.monotonicNanos();
+            Signal signal = options.signals().get((int) (number % options.signals().size()));
+            int request = (int) inSignal;
+            SignalTally tally = tally(signal);
+            generator.write(signal, (long) request * options.rowsPerRequest(), options.rowsPerRequest());
+            ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
+            Export export = new Export(signal, options.tenantOf(inSignal), body, options.gzip());
+            tally.begun(request);
+            switch (sendUntilAnswered(export, tally)) {
+                case Answer.Acknowledged acknowledged -> {
+                    latencies.record(clocks.monotonicNanos() - began);
+                    tally.acknowledged(request, acknowledged.rejected(), generator.length());
+                    if (acknowledged.rejected() > 0) {
+                        refusal(signal.label() + " rejected " + acknowledged.rejected() + " rows: "
+                                + acknowledged.why());
+                    }
+                    if (isSentTwice(number)) {
+                        sendAgain(export, tally);
+                    }
+                }
+                case Answer.Refused refused -> {
+                    tally.refused(request);
+                    refusal(signal.label() + " refused: " + refused.why());
+                }
+                case Answer.Again _ -> {
+                }
+            }
+            return true;
+        }
+
+        /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
+        private void sendAgain(Export export, SignalTally tally) throws InterruptedException {
+            switch (sendUntilAnswered(export, tally)) {
+                case Answer.Acknowledged acknowledged -> tally.duplicateAcknowledged();
+                case Answer.Refused refused ->
+                    refusal(export.signal().label() + " refused when sent twice: " + refused.why());
+                case Answer.Again _ -> {
+                }
+            }
+        }
+
+        /// Sends a request until it has a final answer, or the run ends.
+        private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
+            for (int failures = 0;; failures++) {
+                long timeout =
+                        Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout().toNanos());
+                tally.bytesSent.addAndGet(export.body().remaining());
+                Answer answer = sender.send(export, timeout);
+                if (!(answer instanceof Answer.Again again)) {
+                    return answer;
+                }
+                if (again.throttled()) {
+                    lastDelay = again.why();
+                    tally.requestsThrottled.incrementAndGet();
+                } else {
+                    lastUnanswered = again.why();
+                }
+                // The lanes wait at least as long as the server asked, and a little longer, so that they do not all
+                // return at once.
+                long wait = again.delayNanos() >= 0
+                        ? again.delayNanos() + jitter.nextLong(Math.max(again.delayNanos() / 8, 1_000_000))
+                        : BACKOFF.randomPauseNanos(failures, jitter);
+                if (!waitUntil(clocks.monotonicNanos() + wait, false)) {
+                    return again;
+                }
+                tally.requestsRetried.incrementAndGet();
+            }
+        }
+
+        private boolean isSentTwice(long number) {
+            double drawn = (RowRandom.mix(options.seed() ^ RowRandom.mix(number + 1)) >>> 11) * 0x1.0p-53;
+            return drawn < options.duplicates();
+        }
+
+        private void refusal(String what) {
+            firstRefusal.compareAndSet("", what);
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package io.openwit.cluster.control;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cluster.control.ControlStore.Lease;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+
+/// The part of one control node in the control plane. It tries to lead, and makes the [RoutingPlan] while it does.
+///
+/// One thread steps it. [#plan] is thread-safe.
+///
+/// A leader measures its lease from the moment before it asked for it, so it stops before the store's clock ends the
+/// lease. The process can still be paused between the look at its clock and the announcement. Such a late plan has an
+/// older term than that of the next leader, and is ignored.
+public final class ControlPlane implements Stepper {
+    /// Length of the lease. After the leader was killed, no control node leads for so long.
+    public static final Duration LEASE = Duration.ofSeconds(10);
+
+    /// Interval between two renewals of the lease, and two looks for drains.
+    static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /// Limits the nodes in a plan, because the metadata of a member has little room. Drained nodes say so themselves.
+    static final int MAX_NODES = 40;
+
+    /// A full plan still has room for so many nodes that are taken back.
+    private static final int MIN_UNDRAINED = 1;
+
+    private static final Logger LOG = Logger.getLogger(ControlPlane.class.getName());
+
+    private final String start;
+    private final ControlStore store;
+    private final Supplier<ClusterView> view;
+    private final LoadWatch loads;
+    private final Duration lease;
+    private final Duration lookInterval;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Wakeup wakeup = new Wakeup();
+
+    /// The last order for each member that has one. They outlive a Postgres that loses them.
+    private Map<NodeId, DrainOrder> orders = Map.of();
+
+    private Set<NodeId> overloaded = Set.of();
+    private long lookedNanos;
+
+    /// Guarded by `this`.
+    private RoutingPlan plan = RoutingPlan.NONE;
+
+    /// The term of the lease; 0 without one. Guarded by `this`.
+    private long term;
+
+    /// When to stop, unless the lease is renewed. Guarded by `this`.
+    private long endNanos;
+
+    /// @param start names this start of this control node; no other start has the same name
+    /// @param lease usually [#LEASE]
+    /// @param lookInterval between two looks at the load of the nodes
+    public ControlPlane(
+            String start,
+            ControlStore store,
+            Supplier<ClusterView> view,
+            Thresholds thresholds,
+            Duration lease,
+            Duration lookInterval,
+            Clocks clocks,
+            Telemetry telemetry) {
+        this.start = start;
+        this.store = store;
+        this.view = view;
+        this.lease = lease;
+        this.lookInterval = lookInterval;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        loads = new LoadWatch(thresholds, telemetry.alarms());
+        lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
+    }
+
+    @Override
+    public boolean step() {
+        long asked = clocks.monotonicNanos();
+        try {
+            Lease held = store.lease(start, highestTerm(), lease);
+            if (held.holder().equals(start)) {
+                lead(held.term(), asked);
+                readOrders();
+            } else {
+                follow(held);
+            }
+            telemetry.alarms().clear(Alarm.CONTROL_WITHOUT_POSTGRES);
+        } catch (IOException e) {
+            telemetry.alarms().raise(Alarm.CONTROL_WITHOUT_POSTGRES,
+                    e.getMessage() + "; no control node leads once the lease has ended;"
+                            + " then each node can be drained only at its own admin address");
+        }
+        if (isLeading()) {
+            look();
+        } else {
+            loads.stop();
+        }
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(Math.min(INTERVAL.toNanos(), lease.toNanos() / 5));
+    }
+
+    /// Makes the next step begin at once.
+    public void wake() {
+        wakeup.wake();
+    }
+
+    /// The highest term that any member has announced. Postgres may have been restored from an older copy, and gateways
+    /// would ignore the plans of a lower term.
+    private long highestTerm() {
+        return view.get().members().stream()
+                .mapToLong(each -> each.member().plan().term())
+                .max()
+                .orElse(0);
+    }
+
+    private synchronized void lead(long leaseTerm, long asked) {
+        if (leaseTerm != term) {
+            LOG.log(Level.INFO, "this node leads the control plane: term={0}", Long.toString(leaseTerm));
+            term = leaseTerm;
+        }
+        // A fifth of the lease covers a local clock that is slower than that of the store.
+        endNanos = asked + lease.toNanos() * 4 / 5;
+        telemetry.metrics().controlLeading.set(1);
+    }
+
+    private void readOrders() throws IOException {
+        Map<NodeId, DrainOrder> stored = store.orders();
+        Map<NodeId, DrainOrder> read = new HashMap<>();
+        for (Sighting sighting : view.get().members()) {
+            NodeId node = sighting.member().node();
+            read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainOrder.NONE), stored));
+        }
+        read.values().removeIf(DrainOrder.NONE::equals);
+        orders = read;
+    }
+
+    private synchronized void follow(Lease other) {
+        if (term != 0) {
+            LOG.log(Level.INFO, "another node leads the control plane: leader={0} term={1}",
+                    new Object[] {other.holder(), Long.toString(other.term())});
+        }
+        end();
+    }
+
+    public synchronized boolean isLeading() {
+        return term != 0 && clocks.monotonicNanos() - endNanos < 0;
+    }
+
+    private void look() {
+        ClusterView seen = view.get();
+        Set<NodeId> draining = orders.keySet().stream().filter(this::drains).collect(Collectors.toSet());
+        long now = clocks.monotonicNanos();
+        if (now - lookedNanos >= lookInterval.toNanos()) {
+            lookedNanos = now;
+            overloaded = loads.look(seen, draining);
+        }
+        Set<NodeId> drained = limited(draining, MAX_NODES);
+        Set<NodeId> full = new TreeSet<>(overloaded);
+        full.removeAll(drained);
+        full = limited(full, MAX_NODES - drained.size());
+        // A node without Postgres goes on draining until the plan has its `undrain`.
+        Set<NodeId> undrained = limited(seen.alive().stream()
+                .filter(member -> member.state() == MemberState.DRAINING)
+                .map(Member::node)
+                .filter(node -> orders.containsKey(node) && !drains(node))
+                .collect(Collectors.toSet()), Math.max(MIN_UNDRAINED, MAX_NODES - drained.size() - full.size()));
+        Map<NodeId, DrainOrder> timed = new HashMap<>(orders);
+        timed.keySet().removeIf(node -> !drained.contains(node) && !undrained.contains(node));
+        timed.values().removeIf(order -> !order.isTimed());
+        publish(drained, full, timed);
+    }
+
+    private boolean drains(NodeId node) {
+        return orders.getOrDefault(node, DrainOrder.NONE).drains();
+    }
+
+    private static Set<NodeId> limited(Set<NodeId> nodes, int limit) {
+        return nodes.stream().sorted().limit(limit).collect(Collectors.toUnmodifiableSet());
+    }
+
+    private synchronized void publish(Set<NodeId> drained, Set<NodeId> full, Map<NodeId, DrainOrder> timed) {
+        if (!isLeading()) {
+            return;
+        }
+        if (plan.term() != term) {
+            plan = new RoutingPlan(term, 1, drained, full, timed);
+        } else if (!plan.draining().equals(drained)
+                || !plan.overloaded().equals(full)
+                || !plan.orders().equals(timed)) {
+            plan = new RoutingPlan(term, plan.revision() + 1, drained, full, timed);
+        }
+        telemetry.metrics().nodesLeftOut.labelValues("draining").set(drained.size());
+        telemetry.metrics().nodesLeftOut.labelValues("overloaded").set(full.size());
+    }
+
+    /// The plan to announce; [RoutingPlan#NONE] if this node does not lead.
+    ///
+    /// A node cannot know what an operator has changed since its lease ended. So it then announces no plan.
+    public synchronized RoutingPlan plan() {
+        if (term != 0 && !isLeading()) {
+            end();
+        }
+        return plan;
+    }
+
+    private void end() {
+        term = 0;
+        plan = RoutingPlan.NONE;
+        telemetry.metrics().controlLeading.set(0);
+        telemetry.metrics().nodesLeftOut.clear();
+    }
+
+    /// Gives up the lease. Call it when no thread steps this any more, and announce [#plan] once after it.
+    public void stop() {
+        boolean led;
+        synchronized (this) {
+            led = term != 0;
+            end();
+        }
+        loads.stop();
+        if (led) {
+            try {
+                store.release(start);
+            } catch (IOException e) {
+                LOG.log(Level.INFO, "the lease was not given back, so the next leader waits until it ends: {0}",
+                        e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.openwit.cluster.gossip;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingPlan;
+import java.net.ProtocolException;
+import java.nio.BufferOverflowException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// Writes and reads what a member says about itself.
+///
+/// ```
+///   2  version of the protocol
+///      then each field:
+///   1  tag
+///   2  length
+///   …  value
+/// ```
+///
+/// A later version may add fields, which are skipped here. It never changes the meaning of a tag. All numbers are
+/// big-endian, all texts UTF-8.
+final class MemberCodec {
+    /// The version that this program writes.
+    static final int VERSION = 1;
+
+    /// A member with more bytes is refused.
+    static final int MAX_BYTES = 4096;
+
+    private static final byte NODE = 1;
+    private static final byte EPOCH = 2;
+    /// Once for each role.
+    private static final byte ROLE = 3;
+    /// Once for each door: `bulk=HOST:PORT`.
+    private static final byte DOOR = 4;
+    private static final byte STATE = 5;
+    private static final byte CAPACITY = 6;
+    private static final byte PROGRAM = 7;
+    private static final byte WAITING = 8;
+    /// Term and revision of the plan. Only the leading control node has one.
+    private static final byte PLAN = 9;
+    /// Once for each node in the plan.
+    private static final byte PLAN_DRAINING = 10;
+    /// Once for each node in the plan.
+    private static final byte PLAN_OVERLOADED = 11;
+    /// Once for each node that still drains after an `undrain`.
+    private static final byte PLAN_UNDRAINED = 12;
+    /// The time of the order for the node in the field before, which is [#PLAN_DRAINING] or [#PLAN_UNDRAINED].
+    private static final byte PLAN_ORDER_TIME = 13;
+
+    private MemberCodec() {}
+
+    /// Writes a member with [#VERSION], whatever its own version says.
+    ///
+    /// @throws IllegalArgumentException the member has more than [#MAX_BYTES]
+    static byte[] encode(Member member) {
+        ByteBuffer out = ByteBuffer.allocate(MAX_BYTES);
+        try {
+            out.putShort((short) VERSION);
+            put(out, NODE, member.node().value());
+            out.put(EPOCH).putShort((short) Long.BYTES).putLong(member.epoch());
+            member.roles().stream().sorted().forEach(role -> put(out, ROLE, role.label()));
+            new TreeMap<>(member.doors()).forEach((door, address) -> put(out, DOOR, door + "=" + address));
+            put(out, STATE, member.state().label());
+            out.put(CAPACITY).putShort((short) Integer.BYTES).putInt(member.capacity());
+            put(out, PROGRAM, member.program());
+            out.put(WAITING).putShort((short) Integer.BYTES).putInt(member.waiting());
+            if (!member.plan().equals(RoutingPlan.NONE)) {
+                put(out, member.plan());
+            }
+        } catch (BufferOverflowException e) {
+            throw new IllegalArgumentException("a member has at most " + MAX_BYTES + " bytes: " + member, e);
+        }
+        byte[] bytes = new byte[out.position()];
+        out.flip().get(bytes);
+        return bytes;
+    }
+
+    private static void put(ByteBuffer out, RoutingPlan plan) {
+        out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(plan.term()).putLong(plan.revision());
+        Stream.concat(plan.draining().stream(), plan.orders().keySet().stream()).distinct().sorted().forEach(node -> {
+            DrainOrder order = plan.order(node).orElseThrow();
+            put(out, order.drains() ? PLAN_DRAINING : PLAN_UNDRAINED, node.value());
+            if (order.isTimed()) {
+                out.put(PLAN_ORDER_TIME).putShort((short) Long.BYTES).putLong(order.micros());
+            }
+        });
+        plan.overloaded().stream().map(NodeId::value).sorted().forEach(node -> put(out, PLAN_OVERLOADED, node));
+    }
+
+    private static void put(ByteBuffer out, byte tag, String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        out.put(tag).putShort((short) bytes.length).put(bytes);
+    }
+
+    /// @param in read to its end
+    /// @throws ProtocolException the bytes are not a member
+    static Member decode(ByteBuffer in) throws ProtocolException {
+        if (in.remaining() > MAX_BYTES) {
+            throw new ProtocolException("a member has at most " + MAX_BYTES + " bytes, not " + in.remaining());
+        }
+        try {
+            return new Fields().read(in);
+        } catch (BufferUnderflowException | IllegalArgumentException e) {
+            ProtocolException malformed = new ProtocolException("not a member: " + e);
+            malformed.initCause(e);
+            throw malformed;
+        }
+    }
+
+    /// The fields that were read so far.
+    private static final class Fields {
+        private String node = "";
+        private long epoch = -1;
+        private final Set<MemberRole> roles = EnumSet.noneOf(MemberRole.class);
+        private final Map<String, String> doors = new HashMap<>();
+        /// Stays if the state is missing or unknown: such a member gets no new work.
+        private MemberState state = MemberState.DRAINING;
+        private int capacity;
+        private String program = "";
+        private int waiting;
+        private long term;
+        private long revision;
+        private final Set<NodeId> draining = new HashSet<>();
+        private final Set<NodeId> overloaded = new HashSet<>();
+        private final Map<NodeId, DrainOrder> orders = new HashMap<>();
+        /// The node that [#PLAN_ORDER_TIME] refers to.
+        private String ordered = "";
+
+        Member read(ByteBuffer in) {
+            int version = Short.toUnsignedInt(in.getShort());
+            while (in.hasRemaining()) {
+                byte tag = in.get();
+                byte[] value = new byte[Math.min(Short.toUnsignedInt(in.getShort()), MAX_BYTES)];
+                in.get(value);
+                field(tag, value);
+            }
+            RoutingPlan plan = new RoutingPlan(term, revision, draining, overloaded, orders);
+            return new Member(
+                    new NodeId(node), epoch, roles, doors, state, capacity, waiting, plan, version, program);
+        }
+
+        private void field(byte tag, byte[] value) {
+            switch (tag) {
+                case NODE -> node = new String(value, UTF_8);
+                case EPOCH -> epoch = ByteBuffer.wrap(value).getLong();
+                case ROLE -> role(new String(value, UTF_8));
+                case DOOR -> door(new String(value, UTF_8));
+                case STATE -> state(new String(value, UTF_8));
+                case CAPACITY -> capacity = Math.clamp(ByteBuffer.wrap(value).getInt(), 0, Member.IDLE);
+                case PROGRAM -> program = new String(value, UTF_8);
+                case WAITING -> waiting = Math.max(0, ByteBuffer.wrap(value).getInt());
+                case PLAN -> {
+                    ByteBuffer numbers = ByteBuffer.wrap(value);
+                    term = numbers.getLong();
+                    revision = numbers.getLong();
+                }
+                case PLAN_DRAINING -> {
+                    ordered = new String(value, UTF_8);
+                    draining.add(new NodeId(ordered));
+                }
+                case PLAN_UNDRAINED -> ordered = new String(value, UTF_8);
+                case PLAN_ORDER_TIME -> {
+                    NodeId of = new NodeId(ordered);
+                    orders.put(of, new DrainOrder(draining.contains(of), ByteBuffer.wrap(value).getLong()));
+                }
+                case PLAN_OVERLOADED -> overloaded.add(new NodeId(new String(value, UTF_8)));
+                default -> {
+                    // A field of a later version.
+                }
+            }
+        }
+
+        private void role(String label) {
+            for (MemberRole known : MemberRole.values()) {
+                if (known.label().equals(label)) {
+                    roles.add(known);
+                }
+            }
+        }
+
+        private void door(String text) {
+            int equals = text.indexOf('=');
+            if (equals > 0) {
+                doors.put(text.substring(0, equals), text.substring(equals + 1));
+            }
+        }
+
+        private void state(String label) {
+            for (MemberState known : MemberState.values()) {
+                if (known.label().equals(label)) {
+                    state = known;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,323 @@
+package io.openwit.cluster.gossip;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.Member;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.telemetry.Telemetry;
+import io.scalecube.cluster.ClusterConfig;
+import io.scalecube.cluster.ClusterImpl;
+import io.scalecube.cluster.ClusterMessageHandler;
+import io.scalecube.cluster.membership.MembershipEvent;
+import io.scalecube.cluster.metadata.MetadataCodec;
+import io.scalecube.cluster.transport.api.Message;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// This node's membership in the cluster. The members find each other, and notice within seconds when one is gone.
+///
+/// Call [#open], let a thread step the [#receiver], then call [#join]. Thread-safe from then on.
+///
+/// Source: SWIM (Das, Gupta, Motivala, 2002), as scalecube-cluster implements it.
+public final class Membership {
+    /// The version of the protocol that this program speaks.
+    public static final int PROTOCOL = MemberCodec.VERSION;
+
+    private static final Logger LOG = Logger.getLogger(Membership.class.getName());
+    private static final String NAMESPACE = "openwit";
+    private static final long LOOK_MILLIS = 20;
+
+    private final Clocks clocks;
+    private final GossipTransport transport;
+    private final int port;
+    private final KnownMembers members;
+    private final Goodbyes goodbyes = new Goodbyes();
+
+    /// What each other process that is alive says about itself, by the name of its start.
+    private final Map<String, Member> others = new ConcurrentHashMap<>();
+
+    /// The gossip address of each of [#others].
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+
+    private final Seeds seeds;
+    private final MemberSearch search;
+    private final AloneWatch alone;
+    private final String start;
+    private volatile Member self;
+    private volatile boolean isSearching;
+    private volatile @Nullable ClusterImpl cluster;
+
+    /// Opens the port.
+    ///
+    /// @param self what this node says about itself
+    /// @param secret called for each packet
+    /// @param executor runs the resolver of host names
+    /// @throws IOException the port cannot be opened
+    public static Membership open(
+            GossipConfig config,
+            Member self,
+            Supplier<SharedSecret> secret,
+            Clocks clocks,
+            RandomGenerator random,
+            Telemetry telemetry,
+            Executor executor)
+            throws IOException {
+        HostAddresses hosts = new HostAddresses(InetAddress::getAllByName, executor, clocks);
+        return open(config, self, secret, clocks, random, telemetry, hosts);
+    }
+
+    static Membership open(
+            GossipConfig config,
+            Member self,
+            Supplier<SharedSecret> secret,
+            Clocks clocks,
+            RandomGenerator random,
+            Telemetry telemetry,
+            HostAddresses hosts)
+            throws IOException {
+        DatagramChannel channel = DatagramChannel.open();
+        try {
+            channel.bind(new InetSocketAddress(InetAddress.getByName(config.host()), config.port()));
+            return new Membership(config, self, secret, clocks, random.nextLong(), telemetry, hosts, channel);
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    private Membership(
+            GossipConfig config,
+            Member self,
+            Supplier<SharedSecret> secret,
+            Clocks clocks,
+            long run,
+            Telemetry telemetry,
+            HostAddresses hosts,
+            DatagramChannel channel)
+            throws IOException {
+        this.clocks = clocks;
+        this.self = self;
+        port = ((InetSocketAddress) channel.getLocalAddress()).getPort();
+        start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
+        members = new KnownMembers(clocks, telemetry.metrics());
+        String address = HostAddresses.address(
+                config.advertisedHost(), config.advertisedPort() == 0 ? port : config.advertisedPort());
+        PacketCheck check = new PacketCheck(secret, clocks, telemetry);
+        transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, this::inspect);
+        seeds = new Seeds(config.seeds().stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
+        search = new MemberSearch(
+                new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
+                (to, message) -> transport.send(to, message).subscribe(), clocks);
+        alone = new AloneWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
+        members.alive(self, start, address);
+    }
+
+    private void hurry() {
+        search.hurry();
+        transport.wake();
+    }
+
+    private Optional<Message> inspect(Message message) {
+        String sender = message.sender();
+        if (sender != null) {
+            members.heard(sender);
+        }
+        return search.inspect(message).flatMap(goodbyes::filter);
+    }
+
+    /// Receives packets, and looks for members. One thread steps it until [#leave] has returned.
+    public Stepper receiver() {
+        return new Receiver();
+    }
+
+    /// The port that is listened on.
+    public int port() {
+        return port;
+    }
+
+    /// Adds the addresses that [#knownAddresses] gave in an earlier start. They are asked as the seeds are.
+    public void lookFor(List<String> remembered) {
+        remembered.reversed().forEach(search::lookFor);
+    }
+
+    /// The gossip addresses of other members, also of former ones; 64 at most.
+    public List<String> knownAddresses() {
+        return search.known();
+    }
+
+    /// Asks the seeds for the other members. Does not wait for their answers: a seed that is down is asked again.
+    ///
+    /// @throws IOException the library does not start
+    public void join() throws IOException {
+        ClusterImpl starting = new ClusterImpl(ClusterConfig.defaultLanConfig()
+                .memberId(start)
+                .metadata(MemberCodec.encode(self))
+                .metadataCodec(new Metadata())
+                .metadataTimeout(millis(GossipConfig.ANSWER_TIMEOUT))
+                .transport(to -> to.transportFactory(_ -> transport))
+                .failureDetector(to -> to.pingInterval(millis(GossipConfig.PING_INTERVAL))
+                        .pingTimeout(millis(GossipConfig.PING_TIMEOUT)))
+                .gossip(to -> to.gossipInterval(millis(GossipConfig.GOSSIP_INTERVAL)))
+                .membership(to -> to.namespace(NAMESPACE)
+                        .syncInterval(millis(GossipConfig.SYNC_INTERVAL))
+                        .suspicionMult(GossipConfig.SUSPICION_MULTIPLIER)))
+                .handler(_ -> new Events());
+        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+        // Everything that can fail happens before this returns.
+        OwnName.withAddress(() -> starting.start().subscribe(null, failure::set));
+        Throwable thrown = failure.get();
+        if (thrown != null) {
+            throw new IOException("gossip does not start: " + thrown, thrown);
+        }
+        cluster = starting;
+        isSearching = true;
+        hurry();
+    }
+
+    /// Waits until the seeds have told their members, and those have answered this node. Once a member has answered,
+    /// the others get [GossipConfig#ANSWER_TIMEOUT]. So do the former members of a node without seeds.
+    ///
+    /// @param limit for the case that no seed answers, as when this is the first node of a cluster
+    public void awaitMembers(Duration limit) throws InterruptedException {
+        long end = clocks.monotonicNanos() + limit.toNanos();
+        while (clocks.monotonicNanos() - end < 0 && !search.isComplete()) {
+            long soon = clocks.monotonicNanos() + GossipConfig.ANSWER_TIMEOUT.toNanos();
+            if ((!others.isEmpty() || seeds.foreign().isEmpty()) && soon - end < 0) {
+                end = soon;
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    private static int millis(Duration duration) {
+        return Math.toIntExact(duration.toMillis());
+    }
+
+    /// Tells all members what has changed about this node. Its name stays the same.
+    public synchronized void announce(Member changed) {
+        ClusterImpl joined = cluster;
+        if (changed.equals(self) || joined == null) {
+            return;
+        }
+        self = changed;
+        members.alive(changed, start, transport.address());
+        joined.updateMetadata(MemberCodec.encode(changed))
+                .subscribe(null, e -> LOG.log(Level.WARNING, "the node''s state was not announced", e));
+    }
+
+    /// All members that this node knows, with itself.
+    public ClusterView view() {
+        return members.view(start);
+    }
+
+    /// The other processes that are alive. Unlike the [#view], this has all starts of a node.
+    public List<Member> others() {
+        return List.copyOf(others.values());
+    }
+
+    /// Says goodbye to the other members, and closes the port.
+    ///
+    /// @param limit for the goodbye; without it the others need some seconds to notice
+    public void leave(Duration limit) {
+        isSearching = false;
+        ClusterImpl joined = cluster;
+        if (joined != null) {
+            joined.shutdown();
+            try {
+                joined.onShutdown().block(limit);
+            } catch (IllegalStateException e) {
+                LOG.log(Level.WARNING, "the other members may not know yet that this node has left", e);
+            }
+        }
+        close();
+    }
+
+    /// Closes the port without a goodbye.
+    void close() {
+        transport.stop().block();
+    }
+
+    private final class Receiver implements Stepper {
+        @Override
+        public boolean step() {
+            boolean hasAsked = isSearching && search.step();
+            if (hasAsked) {
+                alone.look();
+            }
+            return transport.step() || hasAsked;
+        }
+
+        @Override
+        public void awaitWork(long maxNanos) {
+            transport.awaitWork(maxNanos);
+        }
+    }
+
+    /// Writes what [MemberCodec] has encoded.
+    private static final class Metadata implements MetadataCodec {
+        @Override
+        public Object deserialize(ByteBuffer buffer) {
+            byte[] bytes = new byte[buffer.remaining()];
+            buffer.duplicate().get(bytes);
+            return bytes;
+        }
+
+        @Override
+        public ByteBuffer serialize(Object metadata) {
+            return ByteBuffer.wrap((byte[]) metadata);
+        }
+    }
+
+    /// What scalecube reports. Its thread calls.
+    private final class Events implements ClusterMessageHandler {
+        @Override
+        public void onMembershipEvent(MembershipEvent event) {
+            goodbyes.follow(event);
+            String id = event.member().id();
+            if (event.isRemoved()) {
+                lost(event, "does not answer");
+            } else if (event.isLeaving()) {
+                lost(event, "has left");
+            } else if (event.newMetadata() != null) {
+                try {
+                    Member member = MemberCodec.decode(event.newMetadata().duplicate());
+                    members.alive(member, id, event.member().address());
+                    others.put(id, member);
+                    boolean wasAlone = addresses.isEmpty();
+                    addresses.put(id, event.member().address());
+                    if (wasAlone) {
+                        hurry(); // the next round clears the alarm
+                    }
+                } catch (ProtocolException e) {
+                    LOG.log(Level.WARNING, "a member is ignored, because it does not say what it is: address="
+                            + event.member().address(), e);
+                }
+            }
+        }
+
+        private void lost(MembershipEvent event, String why) {
+            String id = event.member().id();
+            others.remove(id);
+            addresses.remove(id);
+            search.lookFor(event.member().address());
+            members.lost(id, why);
+        }
+    }
+}

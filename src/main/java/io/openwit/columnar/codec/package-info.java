@@ -1,8 +1,0 @@
-/// Compresses and decompresses the buffers of Arrow messages.
-///
-/// 1. [Lz4Frame] writes and reads LZ4 frames. [Lz4LinkedBlock] reads the blocks that only other programs write.
-/// 2. [CompressionCodecs] offers [Lz4FrameCodec] and [ZstdCodec] to Arrow's own readers and writers.
-@NullMarked
-package io.openwit.columnar.codec;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,27 @@
+package io.openwit.door;
+
+import java.io.IOException;
+
+/// The bytes of a body do not match its compression or charset. Unlike other I/O errors, this is the sender's fault.
+public final class CorruptBodyException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final String reason;
+
+    /// @param reason one line for the client
+    public CorruptBodyException(String reason) {
+        super(reason);
+        this.reason = reason;
+    }
+
+    /// @param reason one line for the client
+    public CorruptBodyException(String reason, Throwable cause) {
+        super(reason, cause);
+        this.reason = reason;
+    }
+
+    /// What is wrong, in one line for the client.
+    public String reason() {
+        return reason;
+    }
+}

@@ -1,0 +1,79 @@
+package io.openwit.door.grpc;
+
+import io.grpc.Attributes;
+import io.grpc.ServerCall;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.ProtocolNegotiationEvent;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.openwit.base.net.GrpcPort;
+import io.openwit.gateway.limits.CountedConnection;
+import java.util.Objects;
+
+/// Sets up a new connection: puts [ExportStreams] before gRPC's listener of frames, and gives both the same
+/// [CountedConnection] for the quotas of tenants. Then it leaves the pipeline.
+final class GrpcConnection extends ChannelInboundHandlerAdapter {
+    private static final Attributes.Key<CountedConnection> COUNTED = Attributes.Key.create("openwit-connection");
+
+    private final GrpcHttp2ConnectionHandler http2;
+    private final ChannelHandler negotiation;
+    private final ExportCall.Door door;
+    private final OpenConnections open;
+    private final boolean hasTls;
+    private final CountedConnection counted = new CountedConnection();
+
+    private GrpcConnection(
+            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Door door, OpenConnections open,
+            boolean hasTls) {
+        this.http2 = http2;
+        this.negotiation = negotiation;
+        this.door = door;
+        this.open = open;
+        this.hasTls = hasTls;
+    }
+
+    /// Credentials that negotiate as the given ones do, and set up each connection.
+    static ServerCredentials around(
+            ServerCredentials credentials, ExportCall.Door door, OpenConnections open, boolean hasTls) {
+        return GrpcPort.around(
+                credentials, (http2, negotiation) -> new GrpcConnection(http2, negotiation, door, open, hasTls));
+    }
+
+    /// The connection on which a call came.
+    static CountedConnection of(ServerCall<?, ?> call) {
+        return Objects.requireNonNull(call.getAttributes().get(COUNTED), "the connection is not counted");
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // the socket is released in any case
+    public void handlerAdded(ChannelHandlerContext context) {
+        // Closing the channel would let gRPC wait for its calls, and those of `Watch` never end.
+        OpenConnections.Slot slot = new OpenConnections.Slot(context.pipeline().firstContext()::close);
+        open.add(slot);
+        context.channel().closeFuture().addListener(_ -> {
+            counted.close();
+            open.remove(slot);
+        });
+        ExportStreams.addTo(http2, door, counted, slot);
+        context.pipeline().addAfter(context.name(), null, negotiation);
+        if (!hasTls) {
+            SharedReads.addBehind(context, http2);
+        }
+    }
+
+    /// gRPC begins the negotiation with an event, whose attributes become those of the calls.
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ProtocolNegotiationEvent begin) {
+            Attributes attributes =
+                    InternalProtocolNegotiationEvent.getAttributes(begin).toBuilder().set(COUNTED, counted).build();
+            context.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(begin, attributes));
+            context.pipeline().remove(this);
+        } else {
+            context.fireUserEventTriggered(event);
+        }
+    }
+}

@@ -1,0 +1,203 @@
+package io.openwit.door.grpc;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.Signal;
+import io.openwit.base.net.GrpcPort;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.door.BodyReader;
+import io.openwit.gateway.Gateway;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/// The OTLP/gRPC door: the three `Export` services, the bulk service for exporters, the health service, and any further
+/// services on the same port.
+///
+/// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
+///
+/// Every limit is set here or in [GrpcPort], even if it equals gRPC's default, because no other component limits the
+/// clients.
+///
+/// Source: OTLP specification, "OTLP/gRPC".
+public final class OtlpGrpcServer implements AutoCloseable {
+    /// The label of this door in metrics.
+    static final String SOURCE = "grpc";
+
+    static final String IDEMPOTENCY_KEY = "idempotency-key";
+
+    /// Bytes that a connection can buffer for a call that asks for no message.
+    static final int FLOW_CONTROL_BYTES = 1 << 20;
+
+    /// A byte that arrives holds up to two bytes of the connection's buffers, as measured.
+    private static final int BUFFERS_PER_BYTE = 2;
+
+    private static final int MAX_CALLS_PER_CONNECTION = 256;
+
+    /// A connection is closed if its client resets more streams than this within [#RESETS_WINDOW_SECONDS]. Source:
+    /// CVE-2023-44487, "rapid reset".
+    private static final int MAX_RESETS = 200;
+
+    private static final int RESETS_WINDOW_SECONDS = 30;
+
+    /// Clients may ping this often, even if no call is open.
+    private static final int MIN_PING_SECONDS = 10;
+
+    /// After this time without traffic the server pings the client. The connection is closed if no answer comes within
+    /// [#KEEP_ALIVE_TIMEOUT_SECONDS].
+    private static final int KEEP_ALIVE_SECONDS = 60;
+
+    private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 20;
+    private static final int MAX_IDLE_SECONDS = 15 * 60;
+
+    /// Clients have to reconnect after this time, so that they find nodes that were added meanwhile.
+    private static final int MAX_AGE_SECONDS = 60 * 60;
+
+    private static final int MAX_AGE_GRACE_SECONDS = 60;
+
+    private static final int MAX_CLOSE_SECONDS = 5;
+
+    private final GrpcConfig config;
+    private final GrpcLoops loops = new GrpcLoops();
+    private final Server server;
+    private final BulkService bulk;
+    private final HealthService health;
+
+    /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
+    /// @param others further services on the same port, with their own interceptors; `maxMessageBytes` limits their
+    ///     messages, too
+    public OtlpGrpcServer(
+            GrpcConfig config,
+            Gateway gateway,
+            Telemetry telemetry,
+            Executor virtualThreads,
+            List<ServerServiceDefinition> others) {
+        this(config, gateway, telemetry, virtualThreads, others, Reception.MAX_NANOS);
+    }
+
+    /// @param patienceNanos as in [ExportCall.Door]
+    OtlpGrpcServer(
+            GrpcConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
+            List<ServerServiceDefinition> others, long patienceNanos) {
+        this.config = config;
+        ExportCall.Door exports = new ExportCall.Door(
+                gateway,
+                new BodyReader(config.maxMessageBytes()),
+                new Failures(SOURCE, telemetry.metrics()),
+                virtualThreads,
+                patienceNanos);
+        ServerCredentials credentials = config.tls()
+                .map(tls -> tls.forGrpc(SOURCE, telemetry.audit()))
+                .orElseGet(InsecureServerCredentials::create);
+        OpenConnections open = new OpenConnections(config.maxConnections(), telemetry);
+        NettyServerBuilder builder = GrpcPort.builder(
+                new InetSocketAddress(config.bind(), config.port()),
+                GrpcConnection.around(credentials, exports, open, config.tls().isPresent()))
+                .executor(virtualThreads)
+                // [Reception] limits the size of each message, and of all messages together.
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .addStreamTracerFactory(new Reception.Factory(
+                        config.maxMessageBytes(), config.maxMessageBytes()))
+                .flowControlWindow(FLOW_CONTROL_BYTES)
+                .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                .maxRstFramesPerWindow(MAX_RESETS, RESETS_WINDOW_SECONDS)
+                .permitKeepAliveTime(MIN_PING_SECONDS, SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .keepAliveTime(KEEP_ALIVE_SECONDS, SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, SECONDS)
+                .maxConnectionIdle(MAX_IDLE_SECONDS, SECONDS)
+                .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
+                .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
+                .decompressorRegistry(Codecs.decompressors(config.maxMessageBytes()));
+        loops.serve(builder);
+        List<ServerServiceDefinition> services = new ArrayList<>(others);
+        bulk = new BulkService(
+                gateway, config.maxMessageBytes(), new Failures(BulkService.SOURCE, telemetry.metrics()));
+        services.add(bulk.definition());
+        health = new HealthService(Stream.concat(
+                Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
+                services.stream().map(service -> service.getServiceDescriptor().getName()))
+                .toList());
+        services.add(health.definition());
+        server = builder.addServices(services).build();
+    }
+
+    /// Most memory for the messages that gRPC collects: all of them together may be as large as the largest one.
+    public static long maxArrivingBytes(long maxMessageBytes) {
+        return BUFFERS_PER_BYTE * maxMessageBytes;
+    }
+
+    /// Opens the door.
+    ///
+    /// @throws IOException the address cannot be bound; the message names it
+    public void start() throws IOException {
+        try {
+            server.start();
+        } catch (IOException e) {
+            String why = e.getCause() == null ? e.getMessage() : e.getCause().getMessage();
+            throw new IOException(
+                    "OTLP/gRPC cannot listen on " + config.bind() + ":" + config.port() + ": " + why, e);
+        }
+    }
+
+    /// The port that the server listens on. Valid after [#start].
+    public int port() {
+        return server.getPort();
+    }
+
+    /// Sets what the health service answers. Until the first call it answers that the server is not serving.
+    public void serving(boolean isServing) {
+        health.serving(isServing);
+    }
+
+    /// Ends the streams whose token has expired or was removed, and those of clients that read no answers. The caller
+    /// repeats this once a second.
+    public void checkStreams() {
+        bulk.checkStreams();
+    }
+
+    /// Number of open streams of exporters.
+    int exporters() {
+        return bulk.openStreams();
+    }
+
+    /// Accepts no further calls, waits for those in flight, and cancels the rest after `drain`.
+    ///
+    /// @throws InterruptedException the wait was interrupted; the calls in flight have been cancelled
+    public void close(Duration drain) throws InterruptedException {
+        server.shutdown();
+        health.endWatches();
+        bulk.stop();
+        try {
+            server.awaitTermination(drain.toNanos(), NANOSECONDS);
+        } finally {
+            close();
+        }
+    }
+
+    /// Cancels all calls in flight. Waits up to [#MAX_CLOSE_SECONDS] for the connections to end, because they still use
+    /// the executor.
+    @Override
+    public void close() {
+        server.shutdownNow();
+        try {
+            server.awaitTermination(MAX_CLOSE_SECONDS, SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            loops.close();
+        }
+    }
+}

@@ -1,0 +1,220 @@
+package io.openwit.door.http;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.EXPECTATION_FAILED;
+import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
+import static io.netty.handler.codec.http.HttpResponseStatus.METHOD_NOT_ALLOWED;
+import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.util.AsciiString;
+import io.openwit.base.fairness.FairShares;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.door.BodyReader;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.otlp.answer.RpcStatus;
+import io.openwit.wire.otlp.answer.RpcStatus.Code;
+import java.nio.charset.Charset;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/// Serves `POST /v1/{logs,traces,metrics}`: checks the head of each request, and refuses the request or lets a
+/// [HttpExport] receive its body. Thread-safe; it never blocks an event loop.
+final class HttpExportHandler {
+    /// The label of this door in metrics.
+    static final String SOURCE = "http";
+
+    private static final AsciiString IDEMPOTENCY_KEY = AsciiString.cached("idempotency-key");
+    private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
+
+    private final HttpConfig config;
+    private final Gateway gateway;
+    private final BrowserAccess browsers;
+    private final HttpRefusals refusals;
+    private final HttpExport.Door door;
+    private final Semaphore slots;
+    private final FairShares shares;
+    private volatile boolean closing;
+
+    HttpExportHandler(HttpConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        this.config = config;
+        this.gateway = gateway;
+        browsers = new BrowserAccess(config.allowedOrigins());
+        refusals = new HttpRefusals(telemetry.metrics(), null);
+        slots = new Semaphore(config.maxConcurrentRequests());
+        shares = gateway.newShares();
+        door = new HttpExport.Door(
+                gateway,
+                new BodyReader(config.maxPayloadBytes()),
+                new HttpDryRuns(gateway.dryRun(), refusals),
+                refusals,
+                virtualThreads,
+                this::leave);
+    }
+
+    /// Refuses further requests. Those in flight go on.
+    void refuseRequests() {
+        closing = true;
+    }
+
+    boolean isClosing() {
+        return closing;
+    }
+
+    /// Waits for the requests in flight, for at most `drain`. Call it after [#refuseRequests].
+    void drain(Duration drain) throws InterruptedException {
+        slots.tryAcquire(config.maxConcurrentRequests(), drain.toMillis(), MILLISECONDS);
+    }
+
+    /// Answers a request at once, or admits it.
+    void serve(HttpExchange exchange, RequestHead head) {
+        exchange.addToAnswer(browsers.headers(head));
+        HttpAnswer answer = route(exchange, head);
+        if (answer != null) {
+            exchange.answer(answer);
+        }
+    }
+
+    /// This method and the steps after it return null if they have admitted the request.
+    private @Nullable HttpAnswer route(HttpExchange exchange, RequestHead head) {
+        Signal signal = SIGNALS.get(head.target());
+        if (signal == null) {
+            Optional<String> path = RequestTarget.path(head.target());
+            if (path.isEmpty()) {
+                return HttpAnswer.notHttp(BAD_REQUEST);
+            }
+            signal = SIGNALS.get(path.get());
+        }
+        if (head.expectsTheUnknown()) {
+            return HttpAnswer.notHttp(EXPECTATION_FAILED);
+        }
+        if (browsers.isPreflight(head)) {
+            return BrowserAccess.PREFLIGHT;
+        }
+        String type = head.contentType();
+        boolean json = !HttpAnswer.PROTOBUF_TYPE.equals(type);
+        if (signal == null) {
+            RpcStatus status = new RpcStatus(
+                    Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics");
+            return refusals.refusal("not_found", NOT_FOUND, status, json);
+        }
+        if (!head.method().equals("POST")) {
+            RpcStatus status = new RpcStatus(Code.UNIMPLEMENTED, "only POST is served here");
+            return refusals.refusal("method", METHOD_NOT_ALLOWED, status, json).with(Map.of("Allow", "POST"));
+        }
+        // Browsers send plain text without a preflight request, so otherwise any page that an operator opens could
+        // write logs to a node without authentication.
+        if (HttpAnswer.TEXT_TYPE.equals(type) && browsers.isForeign(head)) {
+            RpcStatus status = new RpcStatus(
+                    Code.PERMISSION_DENIED,
+                    "pages of " + head.header(HttpHeaderNames.ORIGIN)
+                            + " may not send: see ingestion.http.cors.allowed_origins");
+            return refusals.refusal("origin", FORBIDDEN, status, json);
+        }
+        return takeSlot(exchange, head, signal, json);
+    }
+
+    private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Signal signal, boolean json) {
+        Peer peer = exchange.client().peer(head);
+        exchange.trace(gateway.trace(SOURCE, peer.header()));
+        if (closing) {
+            return refusals.unavailable("stopping", "the server is stopping", json).closing();
+        }
+        if (!slots.tryAcquire()) {
+            return refusals.unavailable("overload", "too many requests are in flight", json);
+        }
+        HttpAnswer refusal;
+        try {
+            refusal = switch (gateway.authenticate(peer, signal, exchange.trace())) {
+                case Authentication.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
+                case Authentication.Known(Caller caller) -> takeShare(exchange, head, signal, caller, json);
+            };
+        } catch (BodyRefusedException e) {
+            refusal = HttpAnswer.of(e.outcome(), signal, json);
+        } catch (RuntimeException | Error e) {
+            refusal = refusals.internal(signal, e, json);
+        }
+        if (refusal != null) {
+            slots.release();
+        }
+        return refusal;
+    }
+
+    /// Refuses a request if its tenant has too many connections, or more than its share of the requests in flight.
+    private @Nullable HttpAnswer takeShare(
+            HttpExchange exchange, RequestHead head, Signal signal, Caller caller, boolean json)
+            throws BodyRefusedException {
+        Throttled overQuota = gateway.count(caller, exchange.client()::counted, SOURCE);
+        if (overQuota != null) {
+            return HttpAnswer.of(overQuota, signal, json).closing();
+        }
+        if (!shares.admits(caller.tenant(), 0, slots.availablePermits())) {
+            return refusals.of(caller).unavailable("overload", "the tenant has too many requests in flight", json);
+        }
+        return admit(exchange, head, signal, caller, json);
+    }
+
+    private @Nullable HttpAnswer admit(
+            HttpExchange exchange, RequestHead head, Signal signal, Caller caller, boolean json)
+            throws BodyRefusedException {
+        Encoding encoding = HttpAnswer.ENCODINGS.get(head.contentType());
+        if (encoding == null) {
+            String types = signal == Signal.LOGS
+                    ? ", " + HttpAnswer.JSON_TYPE + ", " + HttpAnswer.NDJSON_TYPE + " or " + HttpAnswer.TEXT_TYPE
+                    : " or " + HttpAnswer.JSON_TYPE;
+            return refusals.of(caller).unsupported("Content-Type must be " + HttpAnswer.PROTOBUF_TYPE + types, true);
+        }
+        if (!OtlpPath.takes(signal, encoding)) {
+            return refusals.of(caller).unsupported(head.contentType() + " is for logs: POST it to /v1/logs", true);
+        }
+        BodyReader.Packing packing = ContentEncodings.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
+        if (packing == null) {
+            return refusals.of(caller)
+                    .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
+                    .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
+        }
+        if (head.length() > config.maxPayloadBytes()) {
+            return refusals.of(caller).bodyTooLarge(config.maxPayloadBytes(), json);
+        }
+        Charset charset;
+        try {
+            charset = encoding == Encoding.PROTOBUF ? UTF_8 : head.charset();
+        } catch (IllegalArgumentException e) {
+            return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
+        }
+        RequestBody body = gateway.newBody(caller.tenant(), SOURCE);
+        try {
+            body.expect(Math.max(0, head.length()));
+        } catch (BodyRefusedException e) {
+            body.close();
+            throw e;
+        }
+        shares.take(caller.tenant(), 1);
+        ExportRequest request = new ExportRequest(caller, signal, encoding, body, head.header(IDEMPOTENCY_KEY), SOURCE)
+                .traced(exchange.trace());
+        exchange.admit(new HttpExport(door, exchange, request, packing, charset, HttpDryRuns.isAsked(head)));
+        return null;
+    }
+
+    /// Takes back what an admitted request holds.
+    private void leave(ExportRequest request) {
+        request.body().close();
+        shares.give(request.caller().tenant(), 1);
+        slots.release();
+    }
+}

@@ -1,0 +1,5 @@
+/// The OTLP/HTTP door. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers.
+@NullMarked
+package io.openwit.door.http;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,432 @@
+package io.openwit.door.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+import org.jspecify.annotations.Nullable;
+
+/// Apache's own client. Not thread-safe.
+final class JavaClient implements KafkaClient {
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
+
+    /// Matches the messages of a wrong checksum. The group is the first offset of the batch, if the message has it.
+    private static final Pattern DAMAGED = Pattern.compile("at offset (\\d+) is invalid, cause: |corrupt message");
+
+    private static final String NAME = "Apache's Java client " + version();
+
+    private final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+    private final Pattern topics;
+    private final BrokerQueries queries;
+
+    /// Whether the consumer reads up to the last stable offset only. It does not tell the high watermark then.
+    private final boolean readsCommitted;
+
+    /// The last answer to [#askForHighWatermarks]; empty unless [#readsCommitted].
+    private volatile Map<TopicPartition, Long> highWatermarks = Map.of();
+
+    /// Completes when [#highWatermarks] has the answer.
+    private CompletableFuture<Void> watermarksAsked = CompletableFuture.completedFuture(null);
+
+    /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
+    private @Nullable Receiver receiver;
+
+    /// Set when the client can never read again; each further poll throws it.
+    private @Nullable KafkaFailure end;
+
+    /// @param subscription a regular expression
+    /// @param queries closed with this
+    /// @throws KafkaFailure the properties are wrong
+    JavaClient(Map<String, String> properties, String subscription, BrokerQueries queries) throws KafkaFailure {
+        this.queries = queries;
+        readsCommitted = "read_committed".equals(properties.get(ConsumerConfig.ISOLATION_LEVEL_CONFIG));
+        topics = Pattern.compile(subscription);
+        Properties all = new Properties();
+        all.putAll(properties);
+        all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        try {
+            consumer = new KafkaConsumer<>(all, new ByteBufferDeserializer(), new ByteBufferDeserializer());
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+        consumer.subscribe(topics, new Rebalances());
+    }
+
+    private static String version() {
+        Properties build = new Properties();
+        try (InputStream written = KafkaConsumer.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+            build.load(requireNonNull(written));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return build.getProperty("version");
+    }
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<String> topics(Duration limit) throws KafkaFailure {
+        try {
+            return consumer.listTopics(limit).keySet().stream()
+                    .filter(topics.asMatchPredicate())
+                    .toList();
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> asked) {
+        return queries.topicIds(asked);
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> hidden(Set<String> asked) {
+        return queries.hidden(asked);
+    }
+
+    @Override
+    public void poll(Duration limit, Receiver to) throws KafkaFailure {
+        if (end != null) {
+            throw end;
+        }
+        receiver = to;
+        try {
+            ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
+            for (ConsumerRecord<ByteBuffer, ByteBuffer> record : records) {
+                to.record(new Lent(record));
+            }
+            records.nextOffsets().forEach((partition, next) -> to.reached(own(partition), next.offset()));
+        } catch (OffsetOutOfRangeException e) {
+            Map<TopicPartition, OffsetAndMetadata> kept =
+                    e instanceof LogTruncationException lostEnd ? lostEnd.divergentOffsets() : Map.of();
+            for (TopicPartition partition : e.offsetOutOfRangePartitions().keySet()) {
+                OffsetAndMetadata next = kept.get(partition);
+                if (next != null) {
+                    consumer.seek(partition, next.offset()); // as librdkafka does by itself
+                } else {
+                    consumer.pause(Set.of(partition));
+                    to.outOfRange(own(partition));
+                }
+            }
+        } catch (FencedInstanceIdException e) {
+            end = KafkaFailure.fenced(words(e));
+            // The client would go on reading partitions that belong to another member.
+            to.revoked(consumer.assignment().stream().map(JavaClient::own).toList(), true);
+            throw end;
+        } catch (TopicAuthorizationException e) {
+            List<Partition> forbidden = consumer.assignment().stream()
+                    .filter(partition -> e.unauthorizedTopics().contains(partition.topic()))
+                    .map(JavaClient::own)
+                    .toList();
+            if (forbidden.isEmpty()) {
+                throw failure(e);
+            }
+            forbidden.forEach(partition -> to.unreadable(partition, words(e)));
+        } catch (KafkaException e) {
+            TopicPartition partition = unread(e).orElseThrow(() -> failure(e));
+            forget(partition);
+            String words = words(e);
+            Matcher damaged = DAMAGED.matcher(words);
+            if (damaged.find()) {
+                to.damaged(own(partition), damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)), words);
+            } else {
+                to.unreadable(own(partition), words);
+            }
+        }
+    }
+
+    /// The partition whose next record cannot be read. Only the message of the exception names it.
+    private Optional<TopicPartition> unread(KafkaException e) {
+        String words = String.valueOf(e.getMessage());
+        return consumer.assignment().stream()
+                .filter(partition -> words.contains(" from " + partition + ". ")
+                        || words.endsWith(" topic-partition " + partition))
+                .findFirst();
+    }
+
+    /// Drops the fetched bytes of a partition. The client would keep them until the position changes, and fail on them
+    /// again, though the bytes at the broker may be intact.
+    private void forget(TopicPartition partition) {
+        Set<TopicPartition> others = new HashSet<>(consumer.assignment());
+        others.removeAll(consumer.paused());
+        others.remove(partition);
+        consumer.pause(others);
+        consumer.seek(partition, consumer.position(partition, ANSWER_LIMIT) + 1);
+        try {
+            consumer.poll(Duration.ZERO); // drops the bytes, as the position has changed
+        } catch (KafkaException e) {
+            // The next poll reports other failures again.
+        }
+        others.retainAll(consumer.assignment());
+        consumer.resume(others);
+    }
+
+    private record Lent(ConsumerRecord<ByteBuffer, ByteBuffer> record) implements KafkaRecord {
+        @Override
+        public Partition partition() {
+            return new Partition(record.topic(), record.partition());
+        }
+
+        @Override
+        public long offset() {
+            return record.offset();
+        }
+
+        @Override
+        public long timeMillis() {
+            return record.timestamp();
+        }
+
+        @Override
+        public @Nullable ByteBuffer value() {
+            return record.value();
+        }
+
+        @Override
+        public @Nullable ByteBuffer key() {
+            return record.key();
+        }
+
+        @Override
+        public List<Header> headers() {
+            List<Header> headers = new ArrayList<>();
+            record.headers().forEach(header -> headers.add(
+                    new Header(header.key(), header.value() == null ? new byte[0] : header.value())));
+            return headers;
+        }
+    }
+
+    private final class Rebalances implements ConsumerRebalanceListener {
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            consumer.pause(partitions);
+            // A later call of resume sets the position. Without one the client would look for it in every poll, and
+            // bring no records of other partitions.
+            partitions.forEach(partition -> consumer.seek(partition, 0));
+            Receiver to = receiver;
+            if (to != null) {
+                partitions.forEach(partition -> to.assigned(own(partition)));
+            }
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+            tell(partitions, false);
+        }
+
+        @Override
+        public void onPartitionsLost(Collection<TopicPartition> partitions) {
+            tell(partitions, true);
+        }
+
+        private void tell(Collection<TopicPartition> partitions, boolean lost) {
+            Receiver to = receiver;
+            if (to != null) {
+                to.revoked(partitions.stream().map(JavaClient::own).toList(), lost);
+            }
+        }
+    }
+
+    @Override
+    public void pause(Partition partition) {
+        consumer.pause(Set.of(theirs(partition)));
+    }
+
+    @Override
+    public void resume(Partition partition, long offset) throws KafkaFailure {
+        try {
+            consumer.seek(theirs(partition), offset);
+            consumer.resume(Set.of(theirs(partition)));
+        } catch (IllegalStateException e) {
+            throw new KafkaFailure(partition + " is not assigned to this node", e);
+        }
+    }
+
+    @Override
+    public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        progress.forEach(
+                (partition, its) -> offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
+        try {
+            if (wait) {
+                consumer.commitSync(offsets, ANSWER_LIMIT);
+            } else {
+                consumer.commitAsync(offsets, this::committed);
+            }
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+    }
+
+    /// Called by the client during a poll.
+    private void committed(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable Exception failure) {
+        Receiver to = receiver;
+        if (to == null) {
+            return;
+        }
+        if (failure == null) {
+            offsets.forEach((partition, next) -> to.committed(own(partition), progress(next)));
+        } else {
+            to.notCommitted(new KafkaFailure(words(failure), failure, isTooLong(failure)));
+        }
+    }
+
+    @Override
+    public Map<Partition, Progress> committed(Collection<Partition> partitions) throws KafkaFailure {
+        Map<Partition, Progress> committed = new HashMap<>();
+        try {
+            consumer.committed(theirs(partitions), ANSWER_LIMIT).forEach((partition, next) -> {
+                if (next != null) {
+                    committed.put(own(partition), progress(next));
+                }
+            });
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+        return committed;
+    }
+
+    @Override
+    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+        Set<TopicPartition> theirs = theirs(partitions);
+        Map<Partition, Range> ranges = new HashMap<>();
+        try {
+            Map<TopicPartition, Long> firsts = consumer.beginningOffsets(theirs, ANSWER_LIMIT);
+            Map<TopicPartition, Long> ends = consumer.endOffsets(theirs, ANSWER_LIMIT);
+            for (TopicPartition partition : theirs) {
+                ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
+            }
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+        return ranges;
+    }
+
+    @Override
+    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+        Map<TopicPartition, Long> answers = queries.highWatermarks(theirs(partitions))
+                .completeOnTimeout(Map.of(), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        Map<Partition, Long> ends = new HashMap<>();
+        for (Partition partition : partitions) {
+            ends.put(partition, value(answers, theirs(partition)));
+        }
+        return ends;
+    }
+
+    /// This client reports a trouble at each fetch.
+    @Override
+    public boolean readsAgain(Partition partition) {
+        return true;
+    }
+
+    @Override
+    public OptionalLong end(Partition partition) {
+        TopicPartition its = theirs(partition);
+        try {
+            OptionalLong lag = consumer.currentLag(its);
+            if (lag.isEmpty()) {
+                return lag;
+            }
+            askForHighWatermarks();
+            long readable = consumer.position(its, Duration.ZERO) + lag.getAsLong();
+            return OptionalLong.of(Math.max(readable, highWatermarks.getOrDefault(its, 0L)));
+        } catch (KafkaException e) {
+            return OptionalLong.empty(); // the client has not heard from a new leader yet
+        }
+    }
+
+    /// Asks for the high watermarks of all assigned partitions, unless an answer is outstanding. Does not wait.
+    private void askForHighWatermarks() {
+        if (readsCommitted && watermarksAsked.isDone()) {
+            watermarksAsked =
+                    queries.highWatermarks(consumer.assignment()).thenAccept(answers -> highWatermarks = answers);
+        }
+    }
+
+    private static long value(Map<TopicPartition, Long> offsets, TopicPartition partition) throws KafkaFailure {
+        Long offset = offsets.get(partition);
+        if (offset == null) {
+            throw new KafkaFailure("the broker gives no offsets of " + partition);
+        }
+        return offset;
+    }
+
+    @Override
+    public void close() {
+        consumer.close(CloseOptions.timeout(CLOSE_LIMIT));
+        queries.close();
+    }
+
+    private static Progress progress(OffsetAndMetadata next) {
+        return new Progress(next.offset(), next.metadata());
+    }
+
+    private static Partition own(TopicPartition partition) {
+        return new Partition(partition.topic(), partition.partition());
+    }
+
+    private static Set<TopicPartition> theirs(Collection<Partition> partitions) {
+        return partitions.stream().map(JavaClient::theirs).collect(Collectors.toSet());
+    }
+
+    private static TopicPartition theirs(Partition partition) {
+        return new TopicPartition(partition.topic(), partition.number());
+    }
+
+    private static KafkaFailure failure(KafkaException e) {
+        return new KafkaFailure(words(e), e, isTooLong(e));
+    }
+
+    private static boolean isTooLong(Exception e) {
+        return e instanceof OffsetMetadataTooLarge;
+    }
+
+    /// The messages of an exception and its causes, which most often say more.
+    private static String words(Exception e) {
+        return Stream.iterate((Throwable) e, cause -> cause != null, Throwable::getCause)
+                .map(cause -> String.valueOf(cause.getMessage()))
+                .distinct()
+                .collect(Collectors.joining(": "));
+    }
+}

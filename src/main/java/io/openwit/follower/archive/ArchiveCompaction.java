@@ -1,0 +1,344 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.CatalogueEntry.Merged;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Merges the small files of past days, and rebuilds the catalogue of a past day if it is lost.
+///
+/// Batches are copied unchanged, one piece per step. The merged file is forced and renamed. Then a single catalogue
+/// entry replaces the small files by it, and then the small files are deleted. A crash before that entry leaves an
+/// unknown merged file, and a crash after it leaves obsolete small files. Both are deleted when the day is checked at
+/// the next start. So each batch counts exactly once at any time.
+///
+/// Owned by the archive's thread. After an [IOException] call [#abandon]; the day is then checked again.
+final class ArchiveCompaction implements Closeable {
+    private static final Logger LOG = Logger.getLogger(ArchiveCompaction.class.getName());
+    private static final int PIECE_BYTES = 4 << 20;
+
+    /// Bytes copied between two forces, so that no single force takes long.
+    private static final long FORCE_BYTES = 64L << 20;
+
+    private static final String DRAFT_SUFFIX = ".tmp";
+
+    private final ArchiveConfig config;
+    private final Disk disk;
+    private final Telemetry telemetry;
+    private final Consumer<String> damage;
+
+    /// Past days that are still to be checked.
+    private final TreeSet<LocalDate> days = new TreeSet<>();
+
+    /// Planned merges of the current day.
+    private final Deque<List<DayCatalogue.Listed>> merges = new ArrayDeque<>();
+
+    private @Nullable LocalDate looking;
+    private int nextFile;
+    private @Nullable Merging merging;
+
+    /// A merged file that is being written.
+    private final class Merging implements Closeable {
+        final List<DayCatalogue.Listed> sources;
+        final int number;
+        final Path folder;
+        final StreamName name;
+        final Path draft;
+        final DiskFile out;
+        final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+        int source;
+        @Nullable
+        DiskFile in;
+        long at;
+        long length;
+        long forced;
+
+        Merging(List<DayCatalogue.Listed> sources, int number) throws IOException {
+            this.sources = sources;
+            this.number = number;
+            DayCatalogue.Listed first = sources.getFirst();
+            folder = first.folder(dayDir());
+            StreamName firstName = requireNonNull(StreamName.parse(first.name));
+            name = StreamName.merged(firstName.first(), number);
+            draft = folder.resolve(name.text() + DRAFT_SUFFIX);
+            out = disk.create(draft);
+        }
+
+        /// @return whether there was data left to copy
+        boolean copyPiece() throws IOException {
+            if (source == sources.size()) {
+                return false;
+            }
+            DayCatalogue.Listed from = sources.get(source);
+            DiskFile open = in;
+            if (open == null) {
+                open = disk.openForReading(folder.resolve(from.name));
+                in = open;
+                // The schema message is copied only from the first source.
+                at = source == 0 ? 0 : from.schemaBytes;
+            }
+            long left = from.contentEnd() - at;
+            piece.clear().limit((int) Math.min(PIECE_BYTES, left));
+            if (open.read(piece, at) < piece.limit()) {
+                throw new IOException(folder.resolve(from.name) + " ends before " + from.contentEnd());
+            }
+            piece.flip();
+            int bytes = piece.remaining();
+            out.write(new ByteBuffer[] {piece}, 1, length);
+            at += bytes;
+            length += bytes;
+            if (length - forced >= FORCE_BYTES) {
+                out.force();
+                forced = length;
+            }
+            if (at == from.contentEnd()) {
+                in = null;
+                open.close();
+                source++;
+            }
+            return true;
+        }
+
+        @Override
+        public void close() throws IOException {
+            try (out) {
+                DiskFile open = in;
+                if (open != null) {
+                    open.close();
+                }
+            }
+        }
+    }
+
+    /// @param damage receives a one-line description of each damage found
+    ArchiveCompaction(ArchiveConfig config, Disk disk, Telemetry telemetry, Consumer<String> damage) {
+        this.config = config;
+        this.disk = disk;
+        this.telemetry = telemetry;
+        this.damage = damage;
+    }
+
+    /// Registers a day that takes no more batches.
+    void dayOver(LocalDate date) {
+        days.add(date);
+    }
+
+    /// Removes a day that takes batches again.
+    void dayGoesOn(LocalDate date) {
+        if (date.equals(looking)) {
+            abandon();
+        }
+        days.remove(date);
+    }
+
+    /// Does one bounded piece of work.
+    ///
+    /// @return whether there was work to do
+    boolean step() throws IOException {
+        Merging open = merging;
+        if (open != null) {
+            if (!open.copyPiece()) {
+                finish(open);
+            }
+            return true;
+        }
+        List<DayCatalogue.Listed> sources = merges.poll();
+        if (sources != null) {
+            merging = new Merging(sources, nextFile++);
+            return true;
+        }
+        LocalDate date = looking != null ? looking : days.pollFirst();
+        looking = date;
+        if (date == null) {
+            return false;
+        }
+        try {
+            look(dayDir());
+        } catch (NoSuchFileException e) {
+            LOG.info("archive day was deleted and is not compacted: day=" + date + " file=" + e.getFile());
+            merges.clear();
+        }
+        if (merges.isEmpty()) {
+            looking = null;
+        }
+        return true;
+    }
+
+    /// Abandons the current work. Its day is checked again later.
+    void abandon() {
+        LocalDate date = looking;
+        if (date != null) {
+            days.add(date);
+        }
+        looking = null;
+        merges.clear();
+        try {
+            close();
+        } catch (IOException e) {
+            LOG.warning("archive file cannot be closed cleanly: reason=" + e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        Merging open = merging;
+        merging = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private Path dayDir() {
+        return config.dir().resolve(DayFiles.folderOf(requireNonNull(looking)));
+    }
+
+    private void look(Path dir) throws IOException {
+        if (!disk.exists(dir)) {
+            return;
+        }
+        DayCatalogue catalogue = PastCatalogue.repair(disk, dir, damage);
+        removeLeftovers(dir, catalogue);
+        nextFile = catalogue.nextFile();
+        plan(dir, catalogue);
+    }
+
+    private void removeLeftovers(Path dir, DayCatalogue catalogue) throws IOException {
+        for (Path source : catalogue.obsoleteFiles(dir)) {
+            if (disk.exists(source)) {
+                remove(source);
+            }
+        }
+        for (Path folder : DayFiles.folders(disk, dir)) {
+            for (String name : disk.list(folder)) {
+                StreamName stream = StreamName.parse(name);
+                boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
+                if (unknown && !UnlistedBytes.isNoted(disk, folder.resolve(name)) || name.endsWith(DRAFT_SUFFIX)) {
+                    remove(folder.resolve(name));
+                }
+            }
+        }
+    }
+
+    private void remove(Path path) throws IOException {
+        LOG.info("deleting archive file left by an interrupted compaction: file=" + path);
+        disk.delete(path);
+        disk.syncDirectory(requireNonNull(path.getParent()));
+    }
+
+    /// Plans to merge adjacent small files. A file is small if it has less than half the maximum size, so that copying
+    /// is worthwhile.
+    private void plan(Path dir, DayCatalogue catalogue) throws IOException {
+        for (List<DayCatalogue.Listed> files : catalogue.byStream()) {
+            List<DayCatalogue.Listed> run = new ArrayList<>();
+            long bytes = 0;
+            for (DayCatalogue.Listed file : files) {
+                boolean fits = bytes + file.length <= config.fileBytes() && run.size() < Merged.MAX_SOURCES;
+                boolean small = file.length < config.fileBytes() / 2 || !file.ended;
+                if (!small || !fits) {
+                    planRun(dir, run);
+                    run = new ArrayList<>();
+                    bytes = 0;
+                }
+                if (small) {
+                    run.add(file);
+                    bytes += file.length;
+                }
+            }
+            planRun(dir, run);
+        }
+    }
+
+    /// Checks the files only if there is something to merge. Most streams have one file a day.
+    private void planRun(Path dir, List<DayCatalogue.Listed> run) throws IOException {
+        if (!pays(run)) {
+            return;
+        }
+        List<DayCatalogue.Listed> whole = new ArrayList<>();
+        for (DayCatalogue.Listed file : run) {
+            if (isWhole(dir, file)) {
+                whole.add(file);
+            } else {
+                add(whole);
+                whole = new ArrayList<>();
+            }
+        }
+        add(whole);
+    }
+
+    /// Whether a merge is worthwhile: there are several files, or one without an end mark.
+    private static boolean pays(List<DayCatalogue.Listed> run) {
+        return run.size() > 1 || run.stream().anyMatch(file -> !file.ended);
+    }
+
+    private void add(List<DayCatalogue.Listed> run) {
+        if (!pays(run)) {
+            return;
+        }
+        long bytes = run.stream().mapToLong(file -> file.length).sum();
+        if (disk.usableBytes(config.dir()) < 2 * bytes) {
+            LOG.info("archive files are not merged because the disk is nearly full: files=" + run.size() + " bytes="
+                    + bytes);
+            return;
+        }
+        merges.add(run);
+    }
+
+    /// Checks that the file exists and has the expected length. If not, it is reported and left for the operator.
+    private boolean isWhole(Path dir, DayCatalogue.Listed file) throws IOException {
+        Path path = file.folder(dir).resolve(file.name);
+        String what;
+        try (DiskFile in = disk.openForReading(path)) {
+            if (in.size() == file.length) {
+                return StreamName.parse(file.name) != null;
+            }
+            what = "has " + in.size() + " bytes instead of " + file.length;
+        } catch (NoSuchFileException _) {
+            what = "is missing";
+        }
+        damage.accept(path + " " + what + " and is not merged, rows=" + file.rows
+                + "; `openwit archive verify` lists the lost rows");
+        return false;
+    }
+
+    private void finish(Merging done) throws IOException {
+        done.out.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveDay.END_MARK)}, 1, done.length);
+        done.length += ArchiveDay.END_MARK.length;
+        done.out.force();
+        close();
+        disk.rename(done.draft, done.folder.resolve(done.name.text()));
+        disk.syncDirectory(done.folder);
+        DayCatalogue.Listed first = done.sources.getFirst();
+        List<Integer> numbers = done.sources.stream().map(source -> source.file).toList();
+        PastCatalogue.append(disk, dayDir(), new Merged(
+                done.number,
+                first.key.tenant(),
+                first.key.signal(),
+                done.name.text(),
+                first.schemaBytes,
+                done.length,
+                numbers));
+        for (DayCatalogue.Listed source : done.sources) {
+            disk.delete(done.folder.resolve(source.name));
+        }
+        disk.syncDirectory(done.folder);
+        telemetry.metrics().archiveBytesCompacted.inc(done.length);
+        LOG.info("archive files merged: file=" + done.folder.resolve(done.name.text()) + " files="
+                + done.sources.size() + " bytes=" + done.length);
+    }
+}

@@ -1,0 +1,81 @@
+package io.openwit.follower.archive;
+
+import java.nio.file.Path;
+
+/// The configuration keys below `archive`.
+///
+/// @param dir `DATA_DIR/archive`
+/// @param retentionDays number of days to keep, including the current one
+/// @param maxBytes size above which the oldest days are deleted, but never the current one
+/// @param fileBytes size at which a stream is ended and another one begun; also the maximum size of a merged file
+/// @param maxOpenFiles file handles kept open between two forces; with more streams, files are closed and reopened in
+///     turn
+/// @param maxStreams maximum number of unended streams; above it the least recently used one is ended
+/// @param maxLagBytes how far the archive may be behind the WAL, in bytes
+/// @param onLag what the archive does when it is farther behind
+public record ArchiveConfig(
+        Path dir,
+        int retentionDays,
+        long maxBytes,
+        long fileBytes,
+        int maxOpenFiles,
+        int maxStreams,
+        long maxLagBytes,
+        OnLag onLag) {
+    public static final int DEFAULT_RETENTION_DAYS = 7;
+    public static final long DEFAULT_FILE_BYTES = 4L << 30;
+    public static final int DEFAULT_MAX_OPEN_FILES = 128;
+    public static final int DEFAULT_MAX_STREAMS = 65_536;
+
+    /// What the archive does when it cannot keep up with the WAL: `archive.on_lag`.
+    public enum OnLag {
+        /// The archive skips its backlog except for half of `maxLagBytes`, and raises an alarm. The WAL keeps accepting
+        /// batches.
+        GAP,
+        /// The archive skips nothing. The WAL fills up, and clients are told to retry.
+        BACKPRESSURE
+    }
+
+    public ArchiveConfig {
+        if (retentionDays < 1
+                || maxBytes < 1
+                || fileBytes < 1
+                || maxOpenFiles < 1
+                || maxStreams < maxOpenFiles
+                || maxLagBytes < 1) {
+            throw new IllegalArgumentException("archive setting out of range: retentionDays=" + retentionDays
+                    + " maxBytes=" + maxBytes + " fileBytes=" + fileBytes + " maxOpenFiles=" + maxOpenFiles
+                    + " maxStreams=" + maxStreams + " maxLagBytes=" + maxLagBytes);
+        }
+    }
+
+    /// Default settings with the given directory and size limit. The lag is unlimited.
+    public static ArchiveConfig at(Path dir, long maxBytes) {
+        return new ArchiveConfig(
+                dir,
+                DEFAULT_RETENTION_DAYS,
+                maxBytes,
+                DEFAULT_FILE_BYTES,
+                DEFAULT_MAX_OPEN_FILES,
+                DEFAULT_MAX_STREAMS,
+                Long.MAX_VALUE,
+                OnLag.BACKPRESSURE);
+    }
+
+    /// Returns a copy with another retention.
+    public ArchiveConfig withRetention(int days, long bytes) {
+        return new ArchiveConfig(dir, days, bytes, fileBytes, maxOpenFiles, maxStreams, maxLagBytes, onLag);
+    }
+
+    /// Returns a copy with other limits for files.
+    public ArchiveConfig withFiles(long bytes, int openFiles, int streams) {
+        return new ArchiveConfig(
+                dir, retentionDays, maxBytes, bytes, openFiles, streams, maxLagBytes, onLag);
+    }
+
+    /// Returns a copy with another limit for the lag.
+    public ArchiveConfig withLag(long bytes, OnLag whatThen) {
+        return new ArchiveConfig(
+                dir, retentionDays, maxBytes, fileBytes, maxOpenFiles, maxStreams, bytes, whatThen);
+    }
+}

@@ -1,0 +1,24 @@
+package io.openwit.follower.archive;
+
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/// A place where the content of the archive differs from what was written.
+///
+/// @param file the damaged stream or catalogue
+/// @param offset position in the file, in bytes
+/// @param rows number of lost rows; -1 if unknown
+/// @param what description for the operator
+public record ArchiveDamage(Path file, long offset, long rows, String what) {
+    /// Returns a consumer that passes each damage on only once.
+    static Consumer<ArchiveDamage> once(Consumer<ArchiveDamage> damages) {
+        Set<ArchiveDamage> told = new HashSet<>();
+        return damage -> {
+            if (told.add(damage)) {
+                damages.accept(damage);
+            }
+        };
+    }
+}

@@ -1,0 +1,98 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Logger;
+
+/// The gaps of an archive: their files, and the gaps that are not yet in a catalogue. While there are any files, alarm
+/// `archive-gap` is active. Owned by the archive's thread.
+final class ArchiveGaps {
+    private static final Logger LOG = Logger.getLogger(ArchiveGaps.class.getName());
+
+    private final Path dir;
+    private final Disk disk;
+    private final Clocks clocks;
+    private final Alarms alarms;
+    private final List<ArchiveGap> unlisted = new ArrayList<>();
+
+    /// Gaps that begin before this WAL position are in a catalogue.
+    private long listedTo;
+
+    private long surelyListedTo;
+
+    /// @param dir the directory `archive`
+    ArchiveGaps(Path dir, Disk disk, Clocks clocks, Alarms alarms) {
+        this.dir = dir;
+        this.disk = disk;
+        this.clocks = clocks;
+        this.alarms = alarms;
+    }
+
+    /// Loads the gaps after a start. A crash can leave the file of a gap that the archive's position has not passed.
+    /// Nothing was skipped in this case, so the file is deleted.
+    ///
+    /// @param noted the value of [#surelyListedTo] in the archive's note
+    /// @param readTo the WAL position from which the archive continues
+    void recover(long noted, long readTo) throws IOException {
+        listedTo = noted;
+        surelyListedTo = noted;
+        unlisted.clear();
+        for (ArchiveGap gap : ArchiveGap.list(disk, dir)) {
+            if (gap.first() >= noted && gap.first() >= readTo) {
+                LOG.info("archive gap removed: file=" + gap.file() + " reason=the WAL still has this part");
+                gap.remove(disk);
+            } else if (gap.first() >= noted) {
+                unlisted.add(gap);
+            }
+        }
+        say();
+    }
+
+    /// Creates the file of a gap. The gap becomes effective when the archive's position has passed it; then call
+    /// [#add].
+    ArchiveGap leave(long first, long end) throws IOException {
+        return ArchiveGap.leave(disk, dir, first, end, clocks);
+    }
+
+    void add(ArchiveGap gap) {
+        unlisted.add(gap);
+        LOG.warning("archive gap: file=" + gap.file() + " bytes=" + gap.bytes()
+                + " reason=the archive cannot keep up with the WAL");
+    }
+
+    /// Writes the gaps that are not yet in a catalogue into the catalogue of this day.
+    void listIn(ArchiveDay day) throws IOException {
+        for (ArchiveGap gap : unlisted) {
+            day.leaveOut(gap);
+            listedTo = Math.max(listedTo, gap.end());
+        }
+        unlisted.clear();
+    }
+
+    /// Called after the catalogue of the day has been forced.
+    void forced() {
+        surelyListedTo = listedTo;
+    }
+
+    long surelyListedTo() {
+        return surelyListedTo;
+    }
+
+    /// Raises or clears the alarm. An operator may have deleted the files.
+    void say() throws IOException {
+        List<ArchiveGap> left = ArchiveGap.list(disk, dir);
+        if (left.isEmpty()) {
+            alarms.clear(Alarm.ARCHIVE_GAP);
+            return;
+        }
+        alarms.raise(Alarm.ARCHIVE_GAP, "parts of the WAL missing from the archive: " + left.size() + " with "
+                + left.stream().mapToLong(ArchiveGap::bytes).sum() + " bytes, the last one " + left.getLast().file()
+                + "; delete these files to acknowledge the gaps");
+    }
+}

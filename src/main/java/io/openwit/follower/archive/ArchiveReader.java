@@ -1,0 +1,334 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
+import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.wal.PositionFile;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/// Reads an archive through its catalogues. It changes nothing, and a running node may be writing to the archive.
+///
+/// A catalogue entry is written only after the data that it describes has been forced. So every valid entry can be
+/// trusted, and data in a file beyond the last entry is ignored. The last entry of the current day may be incomplete.
+/// An incomplete entry in any other day, or below the length in the node's note, is damage. If a catalogue is damaged,
+/// the day's content is read from its streams.
+///
+/// Not thread-safe.
+public final class ArchiveReader {
+    /// Maximum number of attempts to read a day that changes while it is read.
+    static final int MAX_ATTEMPTS = 5;
+
+    /// Maximum number of batches in memory at once. The batches of one tenant and signal are never split, even if there
+    /// are more.
+    private static final long MOST_BATCHES = 1_000_000;
+
+    private final Disk disk;
+    private final Path dir;
+    private final long mostBatches;
+
+    /// The content of a day, or of a portion of it.
+    record Day(LocalDate date, List<ArchivedFile> files, List<ArchiveDamage> damages) {}
+
+    /// Decides whether a day's catalogue is intact.
+    ///
+    /// @param open whether the day may still be written to
+    /// @param sure length of the catalogue that is covered by the node's note
+    record Judged(Path dir, boolean open, long sure) {
+        Path catalogue() {
+            return dir.resolve(CatalogueFormat.NAME);
+        }
+
+        boolean whole(DayCatalogue.Read read, Disk disk) throws IOException {
+            if (open) {
+                return read.wholeBytes() >= sure;
+            }
+            return read.whole() ? !read.catalogue().isCutShort(disk, dir) : read.tornMerge(disk, dir);
+        }
+    }
+
+    /// @param directory the data directory of a node, or its directory `archive`
+    public ArchiveReader(Disk disk, Path directory) {
+        this(disk, directory, MOST_BATCHES);
+    }
+
+    ArchiveReader(Disk disk, Path directory, long mostBatches) {
+        this.disk = disk;
+        this.mostBatches = mostBatches;
+        dir = disk.exists(directory.resolve("archive")) ? directory.resolve("archive") : directory;
+    }
+
+    /// The directory `archive`.
+    public Path directory() {
+        return dir;
+    }
+
+    /// Whether the directory exists. A node creates it only if it archives.
+    public boolean exists() {
+        return disk.exists(dir);
+    }
+
+    /// The days in the archive, oldest first.
+    public List<LocalDate> days() throws IOException {
+        List<LocalDate> days = new ArrayList<>();
+        for (String name : disk.list(dir)) {
+            LocalDate date = DayFiles.dateOf(name);
+            if (date != null) {
+                days.add(date);
+            }
+        }
+        return days;
+    }
+
+    /// The size of all files in the archive. Reads no catalogue.
+    public long bytes() throws IOException {
+        return exists() ? bytesOf(dir) : 0;
+    }
+
+    private long bytesOf(Path path) throws IOException {
+        if (disk.isDirectory(path)) {
+            long bytes = 0;
+            for (String name : disk.list(path)) {
+                bytes += bytesOf(path.resolve(name));
+            }
+            return bytes;
+        }
+        try (DiskFile file = disk.openForReading(path)) {
+            return file.size();
+        } catch (NoSuchFileException _) {
+            return 0; // merged or deleted in the meantime
+        }
+    }
+
+    /// Lists the files that contain selected batches, one day at a time. Each file comes with all of its batches.
+    ///
+    /// @param damages receives damaged or missing catalogues
+    public void list(ArchiveSelection selection, Consumer<ArchivedFile> files, Consumer<ArchiveDamage> damages)
+            throws IOException {
+        visit(selection, files::accept, damages);
+    }
+
+    /// Adds up a figure of the selected files, from the catalogues. It leaves damage to the caller's next reading.
+    public long sum(ArchiveSelection selection, ToLongFunction<ArchivedFile> figure) throws IOException {
+        long[] sum = {0};
+        list(selection, file -> sum[0] += figure.applyAsLong(file), _ -> {});
+        return sum[0];
+    }
+
+    public interface Visitor {
+        void visit(ArchivedFile file) throws IOException;
+    }
+
+    /// As [#list], for a visitor that may fail.
+    public void visit(ArchiveSelection selection, Visitor files, Consumer<ArchiveDamage> damages)
+            throws IOException {
+        Consumer<ArchiveDamage> once = ArchiveDamage.once(damages);
+        for (LocalDate date : days()) {
+            for (Set<Key> portion : portions(date, selection)) {
+                Day day = read(date, portion);
+                day.damages().forEach(once);
+                for (ArchivedFile file : day.files()) {
+                    if (file.batches().stream().anyMatch(selection::holds)) {
+                        files.visit(file);
+                    }
+                }
+            }
+        }
+    }
+
+    /// The gaps of the archive, ordered by position.
+    public List<ArchiveGap> gaps() throws IOException {
+        return ArchiveGap.list(disk, dir);
+    }
+
+    /// The parts of the WAL that the archive has skipped. The catalogues also know gaps whose files were deleted.
+    public List<WalRange> skipped() throws IOException {
+        Set<WalRange> skipped = new LinkedHashSet<>();
+        gaps().forEach(gap -> skipped.add(new WalRange(gap.first(), gap.end())));
+        for (LocalDate date : days()) {
+            try (DiskFile file = disk.openForReading(judged(date).catalogue())) {
+                CatalogueReader.read(file, file.size(), entry -> {
+                    if (entry instanceof CatalogueEntry.LeftOut gap) {
+                        skipped.add(new WalRange(gap.first(), gap.end()));
+                    }
+                });
+            } catch (NoSuchFileException _) {
+                // The day was deleted in the meantime, or [#list] reports the damage.
+            }
+        }
+        return List.copyOf(skipped);
+    }
+
+    /// Divides the selected streams of a day into portions whose batches fit into memory. Usually there is only one
+    /// portion.
+    List<Set<Key>> portions(LocalDate date, ArchiveSelection selection) throws IOException {
+        if (!selection.holds(date)) {
+            return List.of();
+        }
+        Map<Key, Long> batches = new LinkedHashMap<>();
+        Judged judged = judged(date);
+        DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
+        if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
+            read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
+            unlisted(judged)
+                    .forEach(stream -> batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
+        } else {
+            for (Path folder : DayFiles.folders(disk, judged.dir())) {
+                try {
+                    // The number of batches is unknown, so each stream gets a portion of its own.
+                    batches.put(DayFiles.keyOf(folder), mostBatches);
+                } catch (IllegalArgumentException _) {
+                    // This damage is reported when the day is read.
+                }
+            }
+        }
+        List<Set<Key>> portions = new ArrayList<>();
+        Set<Key> portion = new HashSet<>();
+        portions.add(portion);
+        long held = 0;
+        for (Map.Entry<Key, Long> stream : batches.entrySet()) {
+            if (selection.holds(stream.getKey())) {
+                if (held > 0 && held + stream.getValue() > mostBatches) {
+                    portion = new HashSet<>();
+                    portions.add(portion);
+                    held = 0;
+                }
+                portion.add(stream.getKey());
+                held += stream.getValue();
+            }
+        }
+        return portions;
+    }
+
+    /// Reads the files of these streams on this day.
+    Day read(LocalDate date, Set<Key> portion) throws IOException {
+        Judged judged = judged(date);
+        DayCatalogue.Read read = catalogue(judged, portion::contains);
+        if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
+            List<ArchiveDamage> unlisted = unlisted(judged).stream()
+                    .filter(stream -> portion.stream()
+                            .anyMatch(key -> DayFiles.folderOf(judged.dir(), key).equals(stream.getParent())))
+                    .map(UnlistedBytes::damageOf)
+                    .toList();
+            return new Day(date, read.catalogue().files(date, judged.dir()), unlisted);
+        }
+        List<ArchiveDamage> damages = new ArrayList<>();
+        damages.add(new ArchiveDamage(
+                judged.catalogue(),
+                read.wholeBytes(),
+                -1,
+                (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
+                        + "; the content of the day is read from its files"));
+        DayCatalogue found = new DayCatalogue(portion::contains);
+        new DayScan(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
+        return new Day(date, found.files(date, judged.dir()), damages);
+    }
+
+    /// The streams of a day that have [UnlistedBytes]; none if the day has been deleted.
+    List<Path> unlisted(Judged day) throws IOException {
+        try {
+            return disk.exists(day.dir()) ? UnlistedBytes.noted(disk, day.dir()) : List.of();
+        } catch (NoSuchFileException _) {
+            return List.of();
+        }
+    }
+
+    /// Streams of a past day that are missing from its catalogue. They are checked twice, because a compaction may just
+    /// have created or merged them.
+    List<Path> strangers(LocalDate date) throws IOException {
+        List<Path> strangers = unknownStreams(date);
+        return strangers.isEmpty() ? strangers : strangers.stream().filter(unknownStreams(date)::contains).toList();
+    }
+
+    private List<Path> unknownStreams(LocalDate date) throws IOException {
+        Judged judged = judged(date);
+        DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
+        if (judged.open() || !judged.whole(read, disk)) {
+            return List.of();
+        }
+        Set<Path> known = new HashSet<>();
+        read.catalogue().files().forEach(file -> known.add(file.folder(judged.dir()).resolve(file.name)));
+        try {
+            return DayFiles.streams(disk, judged.dir()).stream().filter(path -> !known.contains(path)).toList();
+        } catch (NoSuchFileException _) {
+            // The day was deleted in the meantime.
+            return List.of();
+        }
+    }
+
+    Judged judged(LocalDate date) throws IOException {
+        // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
+        ArchiveNote note = note();
+        long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
+        return new Judged(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
+    }
+
+    private DayCatalogue.Read catalogue(Judged judged, Predicate<Key> withBatches) throws IOException {
+        DayCatalogue.Read read = DayCatalogue.read(disk, judged.catalogue(), withBatches);
+        for (int i = 1; i < MAX_ATTEMPTS && !judged.whole(read, disk); i++) {
+            read = DayCatalogue.read(disk, judged.catalogue(), withBatches);
+        }
+        return read;
+    }
+
+    /// Whether a day's catalogue is intact, or the day has been deleted. It reads the whole catalogue.
+    boolean isCatalogueWhole(LocalDate date) throws IOException {
+        Judged judged = judged(date);
+        return judged.whole(catalogue(judged, DayCatalogue.SUMS), disk) || !disk.exists(judged.dir());
+    }
+
+    /// The day to which the node currently writes; empty if there is no note.
+    Optional<LocalDate> presentDay() throws IOException {
+        return Optional.ofNullable(note().day());
+    }
+
+    /// Whether the day may still be written to. Days before the one in the node's note are closed. Without a note, only
+    /// the last day can be open.
+    private boolean isOpen(LocalDate date, ArchiveNote note) throws IOException {
+        LocalDate noted = note.day();
+        return noted == null ? days().stream().noneMatch(date::isBefore) : !date.isBefore(noted);
+    }
+
+    /// The epoch of the last batch that the archive has received from this node. Returns 0 if there is none, or if the
+    /// note is damaged.
+    public long lastEpoch(NodeId node) throws IOException {
+        BatchId last = note().last();
+        return last != null && last.node().equals(node) ? last.epoch() : 0;
+    }
+
+    private ArchiveNote note() throws IOException {
+        Path state = dir.resolve(Archive.STATE);
+        if (!disk.exists(state)) {
+            return ArchiveNote.NOTHING;
+        }
+        try {
+            Optional<PositionFile.Value> value = PositionFile.peek(disk, state);
+            return value.isPresent() ? ArchiveNote.decode(value.get().note()) : ArchiveNote.NOTHING;
+        } catch (NoSuchFileException _) {
+            // The node is replacing the file at this moment.
+            return ArchiveNote.NOTHING;
+        }
+    }
+
+    Disk disk() {
+        return disk;
+    }
+}

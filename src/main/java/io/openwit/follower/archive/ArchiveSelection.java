@@ -1,0 +1,46 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import java.time.LocalDate;
+import java.util.Optional;
+
+/// Selects a part of an archive.
+///
+/// @param day the day; empty selects all days, and likewise for tenant and signal
+/// @param fromArrivalNanos earliest arrival, inclusive, in ns since 1970
+/// @param toArrivalNanos latest arrival, exclusive
+public record ArchiveSelection(
+        Optional<LocalDate> day,
+        Optional<TenantId> tenant,
+        Optional<Signal> signal,
+        long fromArrivalNanos,
+        long toArrivalNanos) {
+    /// Selects everything.
+    public static final ArchiveSelection ALL = new ArchiveSelection(
+            Optional.empty(), Optional.empty(), Optional.empty(), Long.MIN_VALUE, Long.MAX_VALUE);
+
+    /// Whether a batch of this file is selected.
+    public boolean holds(ArchivedFile file, Archived batch) {
+        return holds(file.day()) && holds(new Key(file.tenant(), file.signal())) && holds(batch);
+    }
+
+    boolean holds(LocalDate candidate) {
+        return day.isEmpty() || day.get().equals(candidate);
+    }
+
+    public boolean holds(TenantId candidate, Signal its) {
+        return holds(new Key(candidate, its));
+    }
+
+    boolean holds(Key stream) {
+        return (tenant.isEmpty() || tenant.get().equals(stream.tenant()))
+                && (signal.isEmpty() || signal.get() == stream.signal());
+    }
+
+    public boolean holds(Archived batch) {
+        return batch.arrivalNanos() >= fromArrivalNanos && batch.arrivalNanos() < toArrivalNanos;
+    }
+}

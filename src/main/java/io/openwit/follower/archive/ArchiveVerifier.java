@@ -1,0 +1,179 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.handoff.UniqueRows;
+import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.read.BatchOpener;
+import io.openwit.wire.columnar.read.SealedMessages;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.ipc.ArrowReader;
+
+/// Verifies an archive. It reads every byte and checks lengths, checksums, batch ids and row counts, and it opens every
+/// batch as Arrow data. It changes nothing, and a running node may be writing to the archive. Not thread-safe.
+public final class ArchiveVerifier {
+    /// A greater length of a batch with its note means damage.
+    public static final long MAX_BATCH_BYTES = ArchivedStream.MAX_BATCH_BYTES;
+
+    private final ArchiveReader reader;
+    private final ArchiveSelection selection;
+    private final Consumer<ArchiveDamage> damages;
+
+    /// @param selection its day, tenant and signal apply; its time range is ignored
+    /// @param damages receives each damage, in the order of the files
+    public ArchiveVerifier(ArchiveReader reader, ArchiveSelection selection, Consumer<ArchiveDamage> damages) {
+        this.reader = reader;
+        this.selection = selection;
+        this.damages = ArchiveDamage.once(damages);
+    }
+
+    /// @param files receives each file after it has been read
+    public void verify(Consumer<ArchivedFile> files) throws IOException {
+        for (LocalDate date : reader.days()) {
+            for (Set<Key> portion : reader.portions(date, selection)) {
+                verify(date, portion, files);
+            }
+            if (selection.holds(date)) {
+                for (Path path : reader.strangers(date)) {
+                    damages.accept(new ArchiveDamage(path, 0, -1, "the file is missing from the catalogue"));
+                }
+            }
+        }
+    }
+
+    private void verify(LocalDate date, Set<Key> portion, Consumer<ArchivedFile> files) throws IOException {
+        Set<Path> read = new HashSet<>();
+        ArchiveReader.Day day = reader.read(date, portion);
+        day.damages().forEach(damages);
+        for (int attempt = 1;; attempt++) {
+            boolean last = attempt == ArchiveReader.MAX_ATTEMPTS;
+            if (verify(day, read, last, files) || last) {
+                return;
+            }
+            // A listed file has disappeared: the node has deleted the day, or merged the file.
+            day = reader.read(date, portion);
+        }
+    }
+
+    /// @param read files that are already verified; this method adds to it
+    /// @param last whether a missing file is damage; otherwise the catalogue is read again
+    /// @return whether all files were present
+    private boolean verify(ArchiveReader.Day day, Set<Path> read, boolean last, Consumer<ArchivedFile> files)
+            throws IOException {
+        for (ArchivedFile file : day.files()) {
+            if (read.contains(file.path())) {
+                continue;
+            }
+            try (ArchivedStream stream = ArchivedStream.open(reader.disk(), file.path())) {
+                verify(file, stream);
+            } catch (NoSuchFileException _) {
+                if (!last) {
+                    return false;
+                }
+                damages.accept(new ArchiveDamage(file.path(), 0, file.rows(), "the file is missing"));
+            }
+            read.add(file.path());
+            files.accept(file);
+        }
+        return true;
+    }
+
+    private void verify(ArchivedFile file, ArchivedStream stream) throws IOException {
+        long size = stream.size();
+        byte[] schema = Schemas.schemaMessage(file.signal());
+        if (file.schemaBytes() != schema.length
+                || !stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
+            damages.accept(new ArchiveDamage(
+                    file.path(), 0, 0, "the file does not begin with the schema " + file.signal().schema()));
+        }
+        long at = file.schemaBytes();
+        long rowsLeft = file.rows();
+        for (Archived batch : file.batches()) {
+            if (batch.offset() + batch.length() > size) {
+                damages.accept(new ArchiveDamage(
+                        file.path(),
+                        size,
+                        rowsLeft,
+                        "the file ends here, but " + file.length() + " bytes were forced"));
+                return;
+            }
+            verify(file, stream, batch, at);
+            at = batch.offset() + batch.length();
+            rowsLeft -= batch.rows();
+        }
+        if (file.ended()) {
+            ByteBuffer end = stream.bytes(at, ArchiveDay.END_MARK.length);
+            if (!end.equals(ByteBuffer.wrap(ArchiveDay.END_MARK)) || file.length() != at + ArchiveDay.END_MARK.length) {
+                damages.accept(new ArchiveDamage(file.path(), at, 0, "the stream's end mark is missing"));
+            } else if (size > file.length()) {
+                damages.accept(new ArchiveDamage(
+                        file.path(), file.length(), 0, size - file.length() + " extra bytes after the end mark"));
+            }
+        } else if (size < at) {
+            damages.accept(new ArchiveDamage(file.path(), size, 0, "the file ends before its first batch"));
+        }
+    }
+
+    private void verify(ArchivedFile file, ArchivedStream stream, Archived batch, long expectedOffset)
+            throws IOException {
+        try {
+            if (batch.offset() != expectedOffset) {
+                throw new MalformedBatchException("batch " + batch.id() + " begins at " + batch.offset()
+                        + ", but the previous one ends at " + expectedOffset);
+            }
+            verify(file.signal(), batch, stream.noted(batch));
+        } catch (MalformedBatchException e) {
+            damages.accept(new ArchiveDamage(file.path(), batch.offset(), batch.rows(), words(e)));
+        }
+    }
+
+    /// Checks every byte of one batch, and opens it as Arrow data.
+    ///
+    /// @param noted its note and its messages, from position to limit
+    public static void verify(Signal signal, Archived batch, ByteBuffer noted) throws MalformedBatchException {
+        ByteBuffer messages = ArchivedStream.messages(batch, noted);
+        byte[] note = BatchNote.of(batch, messages.remaining()).message(signal, messages);
+        if (!noted.slice(noted.position(), noted.remaining() - messages.remaining()).equals(ByteBuffer.wrap(note))) {
+            throw new MalformedBatchException("the note of batch " + batch.id() + " is damaged");
+        }
+        int rows = rowsOf(signal, OriginNote.split(messages).sealed());
+        if (rows != batch.rows()) {
+            throw new MalformedBatchException(
+                    "batch " + batch.id() + " holds " + rows + " rows, but the catalogue says " + batch.rows());
+        }
+    }
+
+    /// Opens the batch and reads every column.
+    private static int rowsOf(Signal signal, ByteBuffer messages) throws MalformedBatchException {
+        // This call checks the lengths in the messages first, because Arrow allocates whatever length a message
+        // declares.
+        SealedMessages.of(messages);
+        BufferAllocator allocator = new RootAllocator(UniqueRows.MAX_BYTES);
+        int rows;
+        try (ArrowReader opened = BatchOpener.open(signal, messages, allocator)) {
+            rows = opened.loadNextBatch() ? opened.getVectorSchemaRoot().getRowCount() : 0;
+        } catch (IOException | RuntimeException e) {
+            // Arrow throws many kinds of exceptions on malformed input.
+            throw new MalformedBatchException("a batch of " + signal.label() + " cannot be opened", e);
+        }
+        // The allocator is closed only after a success. Arrow can leak buffers of a malformed batch, and closing the
+        // allocator would then fail too.
+        allocator.close();
+        return rows;
+    }
+
+    private static String words(MalformedBatchException e) {
+        return e.getMessage() + (e.getCause() == null ? "" : " (" + e.getCause().getMessage() + ")");
+    }
+}

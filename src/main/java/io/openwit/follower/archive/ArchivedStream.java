@@ -1,0 +1,75 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/// A file of the archive, opened for reading. Owned by one thread.
+final class ArchivedStream implements Closeable {
+    /// Maximum length of a batch. A greater length means damage.
+    static final long MAX_BATCH_BYTES = 512L << 20;
+
+    private final DiskFile file;
+
+    /// @throws java.nio.file.NoSuchFileException the file does not exist
+    static ArchivedStream open(Disk disk, Path path) throws IOException {
+        return new ArchivedStream(disk.openForReading(path));
+    }
+
+    private ArchivedStream(DiskFile file) {
+        this.file = file;
+    }
+
+    long size() throws IOException {
+        return file.size();
+    }
+
+    /// As [DiskFile#read].
+    int read(ByteBuffer into, long offset) throws IOException {
+        return file.read(into, offset);
+    }
+
+    /// Reads bytes from `offset` into a new buffer; fewer if the file ends before.
+    ByteBuffer bytes(long offset, int length) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(length);
+        file.read(bytes, offset);
+        return bytes.flip();
+    }
+
+    /// Reads the messages of a batch into a new buffer, and checks them against the catalogue, the note and the
+    /// checksum.
+    ///
+    /// @throws MalformedBatchException the data differs from what was written
+    ByteBuffer messages(Archived entry) throws IOException, MalformedBatchException {
+        return messages(entry, noted(entry));
+    }
+
+    /// Reads the note and the messages of a batch into a new buffer, without checking them.
+    ByteBuffer noted(Archived entry) throws IOException, MalformedBatchException {
+        if (entry.length() > MAX_BATCH_BYTES) {
+            throw new MalformedBatchException("batch " + entry.id() + " has " + entry.length()
+                    + " bytes, the limit is " + MAX_BATCH_BYTES);
+        }
+        return bytes(entry.offset(), (int) entry.length());
+    }
+
+    /// As [#messages(Archived)], for a note and messages that are in memory.
+    static ByteBuffer messages(Archived entry, ByteBuffer bytes) throws MalformedBatchException {
+        BatchNote.Found found = BatchNote.at(bytes);
+        if (!found.entry(entry.file(), entry.offset()).equals(entry)) {
+            throw new MalformedBatchException("the catalogue has batch " + entry.id() + " with " + entry.rows()
+                    + " rows and " + entry.length() + " bytes here, but the file has another one: " + found.note());
+        }
+        return found.messages(bytes);
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,95 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.archive.CatalogueEntry.TenantErased;
+import io.openwit.wal.PositionFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// The files of one tenant in the archive.
+///
+/// An erasure first forces an entry to the day's catalogue that withdraws the files, and then deletes them. So readers
+/// never miss a file that is listed, also after a crash.
+///
+/// @param dir the directory `archive`, which need not exist
+public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
+    /// The size of the tenant's files in each day that has any. Reads no catalogue, and may be called by any thread.
+    public Map<String, Long> bytesByDay() throws IOException {
+        Map<String, Long> bytes = new TreeMap<>();
+        for (String day : days()) {
+            long own = new ArchiveReader(disk, DayFiles.folderOf(dir.resolve(day), tenant)).bytes();
+            if (own > 0) {
+                bytes.put(day, own);
+            }
+        }
+        return bytes;
+    }
+
+    /// The directory names of all days, also of those that retention has begun to delete.
+    public List<String> days() throws IOException {
+        return (disk.exists(dir) ? disk.list(dir) : List.<String>of()).stream()
+                .filter(name -> DayFiles.dateOf(name) != null || name.startsWith(ArchiveRetention.DROPPED))
+                .toList();
+    }
+
+    /// Erases the tenant in one of the [#days]. If the node archives, [Archive#erase] calls this.
+    ///
+    /// @param damage receives a one-line description of each damage found
+    public void erase(String day, Consumer<String> damage) throws IOException {
+        LocalDate date = DayFiles.dateOf(day);
+        if (date == null) {
+            disk.deleteTree(dir.resolve(day));
+            return;
+        }
+        Path folder = dir.resolve(day);
+        if (!disk.exists(folder)) {
+            // Retention has taken the day meanwhile.
+            disk.deleteTree(dir.resolve(ArchiveRetention.DROPPED + date));
+            return;
+        }
+        if (new ArchiveReader(disk, dir).presentDay().equals(Optional.of(date))) {
+            withdrawFromPresentDay(date, folder, damage);
+        } else {
+            withdraw(folder, PastCatalogue.repair(disk, folder, damage));
+        }
+        disk.deleteTree(DayFiles.folderOf(folder, tenant));
+    }
+
+    /// A start truncates the catalogue of the present day to the length in the note, so the note must cover the entry.
+    private void withdrawFromPresentDay(LocalDate date, Path folder, Consumer<String> damage) throws IOException {
+        try (PositionFile state = PositionFile.open(disk, dir.resolve(Archive.STATE))) {
+            PositionFile.Value value = state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
+            ArchiveNote note = ArchiveNote.decode(value.note());
+            try (ArchiveDay recovered = ArchiveDay.open(
+                    ArchiveConfig.at(dir, 1), disk, new LargeWrites(), date, note.catalogueBytes(), note.last(), false,
+                    damage)) {
+                recovered.force();
+            }
+            Path catalogue = folder.resolve(CatalogueFormat.NAME);
+            withdraw(folder, DayCatalogue.read(disk, catalogue, DayCatalogue.SUMS).catalogue());
+            byte[] covering = new ArchiveNote(note.last(), date, disk.size(catalogue), note.gapsTo()).encoded();
+            // Both slots are written, as after a commit.
+            state.write(value.position(), covering);
+            state.write(value.position(), covering);
+        }
+    }
+
+    private void withdraw(Path folder, DayCatalogue catalogue) throws IOException {
+        if (!catalogue.filesOf(tenant).isEmpty()) {
+            PastCatalogue.append(disk, folder, new TenantErased(tenant));
+        } else {
+            // An earlier attempt may have written the entry, and failed before its force.
+            try (DiskFile file = disk.open(folder.resolve(CatalogueFormat.NAME))) {
+                file.force();
+            }
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package io.openwit.follower.archive;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.wire.columnar.read.NoteMessage;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/// The note before each batch in a stream. It describes the batch, so the streams can be read without a catalogue. It
+/// is a [NoteMessage] with the key `openwit.batch`.
+///
+/// Its text is `id position rows bytes arrival minTime maxTime crc32c`, with the meanings of [Archived]. The checksum
+/// is hexadecimal; the other numbers are decimal. The checksum covers the text before it, without the last space, and
+/// the messages of the batch.
+///
+/// @param bytes length of the batch's messages, which follow the note
+record BatchNote(
+        BatchId id,
+        long position,
+        int rows,
+        int bytes,
+        long arrivalNanos,
+        long minTimeNanos,
+        long maxTimeNanos) {
+    static final String KEY = "openwit.batch";
+
+    private static final int FIELDS = 8;
+    private static final int PIECE_BYTES = 1 << 20;
+
+    /// The note of a batch that is in the catalogue.
+    static BatchNote of(Archived entry, int bytes) {
+        return new BatchNote(
+                entry.id(),
+                entry.position(),
+                entry.rows(),
+                bytes,
+                entry.arrivalNanos(),
+                entry.minTimeNanos(),
+                entry.maxTimeNanos());
+    }
+
+    /// The encoded note.
+    ///
+    /// @param messages the batch's messages in pieces, each from position to limit
+    byte[] message(Signal signal, ByteBuffer... messages) {
+        String text = text();
+        return message(signal, text, checksum(text, messages));
+    }
+
+    /// The encoded note of a batch whose messages are `origin` and then rows with a known checksum.
+    byte[] message(Signal signal, ByteBuffer origin, int rowsCrc32c) {
+        String text = text();
+        return message(signal, text, Crc32cMath.join(checksum(text, origin), rowsCrc32c, bytes - origin.remaining()));
+    }
+
+    private static byte[] message(Signal signal, String text, int checksum) {
+        return NoteMessage.of(signal, KEY, text + " " + Integer.toHexString(checksum));
+    }
+
+    private String text() {
+        return id + " " + position + " " + rows + " " + bytes + " " + arrivalNanos + " " + minTimeNanos + " "
+                + maxTimeNanos;
+    }
+
+    private static int checksum(String text, ByteBuffer... messages) {
+        CRC32C crc = new CRC32C();
+        crc.update(text.getBytes(US_ASCII));
+        for (ByteBuffer piece : messages) {
+            crc.update(piece.duplicate());
+        }
+        return (int) crc.getValue();
+    }
+
+    /// A note read from a file.
+    ///
+    /// @param noteBytes length of the note; the messages follow it
+    /// @param checksum checksum of the note's text and of the messages
+    record Found(BatchNote note, int noteBytes, int checksum) {
+        /// The catalogue entry of the batch.
+        Archived entry(int file, long offset) {
+            return new Archived(
+                    file,
+                    note.id,
+                    note.position,
+                    offset,
+                    (long) noteBytes + note.bytes,
+                    note.rows,
+                    note.minTimeNanos,
+                    note.maxTimeNanos,
+                    note.arrivalNanos);
+        }
+
+        /// Returns the batch's messages and checks them.
+        ///
+        /// @param bytes note and messages, from position to limit
+        /// @throws MalformedBatchException the data differs from what was written
+        ByteBuffer messages(ByteBuffer bytes) throws MalformedBatchException {
+            if (bytes.remaining() != noteBytes + note.bytes) {
+                throw new MalformedBatchException("batch " + note.id + " has " + (bytes.remaining() - noteBytes)
+                        + " bytes, but its note says " + note.bytes);
+            }
+            ByteBuffer messages = bytes.slice(bytes.position() + noteBytes, note.bytes);
+            compare(BatchNote.checksum(note.text(), messages));
+            return messages;
+        }
+
+        /// Checks the batch's messages without holding them in memory.
+        ///
+        /// @param offset where this note begins in the stream
+        /// @throws MalformedBatchException the data differs from what was written
+        void check(ArchivedStream stream, long offset) throws IOException, MalformedBatchException {
+            CRC32C crc = new CRC32C();
+            crc.update(note.text().getBytes(US_ASCII));
+            for (long at = 0; at < note.bytes; at += PIECE_BYTES) {
+                crc.update(stream.bytes(offset + noteBytes + at, (int) Math.min(PIECE_BYTES, note.bytes - at)));
+            }
+            compare((int) crc.getValue());
+        }
+
+        /// The bytes that the archive writes for this note.
+        byte[] message(Signal signal) {
+            return BatchNote.message(signal, note.text(), checksum);
+        }
+
+        private void compare(int found) throws MalformedBatchException {
+            if (found != checksum) {
+                throw new MalformedBatchException("batch " + note.id + " has crc " + Integer.toHexString(found)
+                        + ", expected " + Integer.toHexString(checksum));
+            }
+        }
+    }
+
+    /// Reads the note at the buffer's position, which does not change.
+    ///
+    /// @throws MalformedBatchException there is no valid note
+    static Found at(ByteBuffer bytes) throws MalformedBatchException {
+        NoteMessage.Found found = NoteMessage.at(bytes, KEY);
+        String[] fields = found.text().split(" ", -1);
+        if (fields.length == FIELDS) {
+            try {
+                BatchNote note = new BatchNote(
+                        BatchId.parse(fields[0]),
+                        Long.parseLong(fields[1]),
+                        Integer.parseInt(fields[2]),
+                        Integer.parseInt(fields[3]),
+                        Long.parseLong(fields[4]),
+                        Long.parseLong(fields[5]),
+                        Long.parseLong(fields[6]));
+                if (note.bytes > 0 && note.rows >= 0 && note.position >= 0) {
+                    return new Found(note, found.bytes(), Integer.parseUnsignedInt(fields[7], 16));
+                }
+            } catch (IllegalArgumentException e) {
+                throw new MalformedBatchException("the note of a batch cannot be read: " + found.text(), e);
+            }
+        }
+        throw new MalformedBatchException("the note of a batch cannot be read: " + found.text());
+    }
+}

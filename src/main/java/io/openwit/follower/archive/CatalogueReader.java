@@ -1,0 +1,59 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+
+/// Reads a day's catalogue up to its last valid entry, in pieces.
+final class CatalogueReader {
+    private static final int PIECE_BYTES = 1 << 20;
+
+    private CatalogueReader() {}
+
+    /// @param limit maximum number of bytes of the file to read
+    /// @param entries receives each entry in order
+    /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue
+    static long read(DiskFile file, long limit, Consumer<CatalogueEntry> entries) throws IOException {
+        return read(file, 0, limit, (entry, _) -> entries.accept(entry));
+    }
+
+    /// Reads the entries from a given offset.
+    ///
+    /// @param from offset of an entry, or 0 for the start of the file
+    /// @param limit maximum number of bytes of the file to read
+    /// @param entries receives each entry in order, with its offset
+    /// @return the end of the last valid entry within the limit; `from` if there is none
+    static long read(DiskFile file, long from, long limit, ObjLongConsumer<CatalogueEntry> entries) throws IOException {
+        long at = from;
+        if (from == 0) {
+            byte[] magic = new byte[CatalogueFormat.MAGIC.length];
+            file.read(ByteBuffer.wrap(magic), 0);
+            if (!Arrays.equals(magic, CatalogueFormat.MAGIC)) {
+                return 0;
+            }
+            at = magic.length;
+        }
+        long end = Math.min(limit, file.size());
+        ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+        while (at < end) {
+            piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
+            file.read(piece, at);
+            piece.flip();
+            CatalogueEntry entry = CatalogueFormat.read(piece);
+            if (entry == null) {
+                return at;
+            }
+            int start = 0;
+            while (entry != null) {
+                entries.accept(entry, at + start);
+                start = piece.position();
+                entry = CatalogueFormat.read(piece);
+            }
+            at += piece.position();
+        }
+        return at;
+    }
+}

@@ -1,0 +1,109 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.BatchId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Rebuilds a lost or damaged catalogue from the day's streams. Data is removed from the streams only if it is a known
+/// duplicate, or will be read from the WAL again.
+///
+/// Owned by the archive's thread.
+final class CatalogueRebuild {
+    private static final Logger LOG = Logger.getLogger(CatalogueRebuild.class.getName());
+
+    private CatalogueRebuild() {}
+
+    /// Renames the existing catalogue to `batches.catalogue.damaged-N` and writes a new one. The new catalogue is
+    /// durable when this returns.
+    ///
+    /// @param last see [DayScan]
+    /// @param damage receives a one-line description of each damage found
+    static void run(Disk disk, Path dir, @Nullable BatchId last, Consumer<String> damage) throws IOException {
+        Path path = dir.resolve(CatalogueFormat.NAME);
+        Path draft = dir.resolve(CatalogueFormat.NAME + ".tmp");
+        DayScan scan;
+        try (DiskFile file = disk.create(draft)) {
+            Writer writer = new Writer(file);
+            scan = new DayScan(disk, dir, _ -> true, last, writer::add, found -> damage.accept(
+                    found.file() + " is damaged at " + found.offset() + ": " + found.what()));
+            try {
+                scan.run();
+            } catch (UncheckedIOException e) {
+                throw requireNonNull(e.getCause());
+            }
+            writer.flush();
+            file.force();
+        }
+        for (Map.Entry<Path, Long> cut : scan.cuts().entrySet()) {
+            try (DiskFile stream = disk.open(cut.getKey())) {
+                LOG.info("archive file truncated to its forced length: file=" + cut.getKey() + " from=" + stream.size()
+                        + " to=" + cut.getValue());
+                stream.truncate(cut.getValue());
+                stream.force();
+            }
+        }
+        // The data in these files may never have been forced. From here on the catalogue covers it, so it must be
+        // durable.
+        for (Path stream : DayFiles.streams(disk, dir)) {
+            try (DiskFile file = disk.open(stream)) {
+                file.force();
+            }
+        }
+        UnlistedBytes.note(disk, dir, scan.unlisted());
+        if (disk.exists(path)) {
+            int number = 1;
+            while (disk.exists(dir.resolve(CatalogueFormat.NAME + ".damaged-" + number))) {
+                number++;
+            }
+            disk.rename(path, dir.resolve(CatalogueFormat.NAME + ".damaged-" + number));
+        }
+        disk.rename(draft, path);
+        disk.syncDirectory(dir);
+        for (Path stream : scan.redundant()) {
+            LOG.info("deleting archive file whose batches are all in a merged file: file=" + stream);
+            disk.delete(stream);
+            disk.syncDirectory(requireNonNull(stream.getParent()));
+        }
+    }
+
+    /// Appends entries to a file through a buffer.
+    private static final class Writer {
+        private final DiskFile file;
+        private final ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
+        private long length;
+
+        Writer(DiskFile file) {
+            this.file = file;
+            buffer.put(CatalogueFormat.MAGIC);
+        }
+
+        void add(CatalogueEntry entry) {
+            try {
+                if (buffer.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
+                    flush();
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            CatalogueFormat.write(entry, buffer);
+        }
+
+        void flush() throws IOException {
+            buffer.flip();
+            int bytes = buffer.remaining();
+            file.write(new ByteBuffer[] {buffer}, 1, length);
+            length += bytes;
+            buffer.clear();
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package io.openwit.follower.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.follower.archive.CatalogueEntry.Begun;
+import io.openwit.follower.archive.CatalogueEntry.Ended;
+import io.openwit.follower.handoff.BatchIds;
+import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.read.NoteMessage;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Reconstructs the entries of a day's catalogue from its streams, using the notes before the batches. It reads every
+/// byte and verifies every checksum.
+///
+/// Two things cannot be reconstructed. One is the position of gaps in the catalogue; the gap files still record them.
+/// The other is the order of batches in different files, apart from their WAL positions.
+///
+/// Owned by one thread. Use an object for one scan only.
+final class DayScan {
+    private final Disk disk;
+    private final Path dir;
+    private final Predicate<Key> wanted;
+    private final @Nullable BatchId last;
+    private final Consumer<CatalogueEntry> entries;
+    private final Consumer<ArchiveDamage> damages;
+    private final List<Path> redundant = new ArrayList<>();
+    private final Map<Path, Long> cuts = new HashMap<>();
+    private final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
+    private int files;
+
+    /// @param wanted selects the streams to scan
+    /// @param last batches of this node after this one are read from the WAL again and are skipped here; null if
+    ///     unknown
+    /// @param entries receives the entries of the new catalogue, file by file
+    DayScan(
+            Disk disk,
+            Path dir,
+            Predicate<Key> wanted,
+            @Nullable BatchId last,
+            Consumer<CatalogueEntry> entries,
+            Consumer<ArchiveDamage> damages) {
+        this.disk = disk;
+        this.dir = dir;
+        this.wanted = wanted;
+        this.last = last;
+        this.entries = entries;
+        this.damages = ArchiveDamage.once(damages);
+    }
+
+    /// Streams whose batches are all in a merged file too. An interrupted compaction left them behind.
+    List<Path> redundant() {
+        return redundant;
+    }
+
+    /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
+    Map<Path, Long> cuts() {
+        return cuts;
+    }
+
+    /// Streams whose rest has no entries, with the damage that hides it.
+    Map<Path, ArchiveDamage> unlisted() {
+        return unlisted;
+    }
+
+    void run() throws IOException {
+        for (Path folder : DayFiles.folders(disk, dir)) {
+            Key key;
+            try {
+                key = DayFiles.keyOf(folder);
+            } catch (IllegalArgumentException e) {
+                damages.accept(new ArchiveDamage(
+                        folder, 0, -1, "the directory does not belong to the archive: " + e.getMessage()));
+                continue;
+            }
+            if (wanted.test(key)) {
+                scan(folder, key.tenant(), key.signal());
+            }
+        }
+    }
+
+    /// Scans the merged files first. Their batch ids are kept if an interrupted compaction may have left some of their
+    /// sources.
+    private void scan(Path folder, TenantId tenant, Signal signal) throws IOException {
+        List<StreamName> names = new ArrayList<>();
+        for (String name : disk.list(folder)) {
+            StreamName parsed = StreamName.parse(name);
+            if (parsed != null) {
+                names.add(parsed);
+            } else if (name.endsWith(DayFiles.STREAM_SUFFIX)) {
+                damages.accept(new ArchiveDamage(folder.resolve(name), 0, -1, "the name is not that of a stream"));
+            }
+        }
+        names.sort(StreamName.LARGEST_FIRST);
+        BatchIds covered = new BatchIds();
+        for (StreamName name : names) {
+            Path path = folder.resolve(name.text());
+            try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
+                if (covered.contains(name.first()) && isCovered(path, stream, tenant, signal, covered)) {
+                    redundant.add(path);
+                    continue;
+                }
+                BatchIds here = new BatchIds();
+                boolean ended = scan(path, stream, tenant, signal, entry -> {
+                    if (entry instanceof Archived batch) {
+                        here.add(batch.id());
+                    }
+                    entries.accept(entry);
+                });
+                if (ended && name.merged()) {
+                    covered.addAll(here);
+                }
+            }
+        }
+    }
+
+    /// Whether a stream is complete, and all of its batches are among these.
+    private boolean isCovered(Path path, ArchivedStream stream, TenantId tenant, Signal signal, BatchIds covered)
+            throws IOException {
+        BatchIds others = new BatchIds();
+        boolean ended = scan(path, stream, tenant, signal, entry -> {
+            if (entry instanceof Archived batch && !covered.contains(batch.id())) {
+                others.add(batch.id());
+            }
+        });
+        return ended && others.size() == 0;
+    }
+
+    /// @return whether the stream is complete and has its end mark
+    private boolean scan(
+            Path path, ArchivedStream stream, TenantId tenant, Signal signal, Consumer<CatalogueEntry> into)
+            throws IOException {
+        byte[] schema = Schemas.schemaMessage(signal);
+        long size = stream.size();
+        if (!stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
+            giveUp(new ArchiveDamage(path, 0, -1, "the file does not begin with the schema " + signal.schema()));
+            return false;
+        }
+        int file = files++;
+        into.accept(new Begun(file, tenant, signal, requireNonNull(path.getFileName()).toString(), schema.length));
+        ByteBuffer endMark = ByteBuffer.wrap(ArchiveDay.END_MARK);
+        boolean marked = size >= schema.length + ArchiveDay.END_MARK.length
+                && stream.bytes(size - ArchiveDay.END_MARK.length, ArchiveDay.END_MARK.length).equals(endMark);
+        long end = marked ? size - ArchiveDay.END_MARK.length : size;
+        long at = schema.length;
+        while (at < end) {
+            BatchNote.Found found;
+            try {
+                found = BatchNote.at(stream.bytes(at, (int) Math.min(NoteMessage.MAX_BYTES, end - at)));
+                long length = (long) found.noteBytes() + found.note().bytes();
+                if (length > Math.min(end - at, ArchivedStream.MAX_BATCH_BYTES)) {
+                    throw new MalformedBatchException("batch " + found.note().id() + " of " + length
+                            + " bytes extends beyond the end of the file");
+                }
+            } catch (MalformedBatchException e) {
+                giveUp(new ArchiveDamage(
+                        path, at, -1, e.getMessage() + "; the remaining " + (end - at) + " bytes are lost"));
+                return false;
+            }
+            BatchNote note = found.note();
+            if (comesAgain(note.id())) {
+                cuts.put(path, at);
+                return false;
+            }
+            int length = found.noteBytes() + note.bytes();
+            try {
+                found.check(stream, at);
+            } catch (MalformedBatchException e) {
+                ArchiveDamage damage = new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage()));
+                if (!marked && at + length == end) {
+                    // This may be the end of a file that was never forced.
+                    giveUp(damage);
+                    return false;
+                }
+                damages.accept(damage);
+            }
+            // A damaged batch inside a file also gets an entry, so that a verification reports it.
+            into.accept(found.entry(file, at));
+            at += length;
+        }
+        if (marked) {
+            into.accept(new Ended(file, size));
+        }
+        return marked;
+    }
+
+    private void giveUp(ArchiveDamage damage) {
+        unlisted.put(damage.file(), damage);
+        damages.accept(damage);
+    }
+
+    private boolean comesAgain(BatchId id) {
+        BatchId before = last;
+        return before != null && before.node().equals(id.node()) && id.compareTo(before) > 0;
+    }
+}

@@ -1,0 +1,50 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.follower.archive.DayTail.Located;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/// The bytes of batches from several streams, one batch after the other. Owned by one thread.
+final class LocatedBytes extends InputStream {
+    private final OpenStreams streams;
+    private final List<Located> batches;
+    private int index;
+    private long at;
+
+    LocatedBytes(Disk disk, List<Located> batches) {
+        streams = new OpenStreams(disk);
+        this.batches = batches;
+    }
+
+    @Override
+    public int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        if (index == batches.size()) {
+            return -1;
+        }
+        Located batch = batches.get(index);
+        int count = (int) Math.min(length, batch.entry().length() - at);
+        if (streams.of(batch.file()).read(ByteBuffer.wrap(into, offset, count), batch.offset() + at) < count) {
+            throw new IOException(batch.file() + " ends within batch " + batch.entry().id());
+        }
+        at += count;
+        if (at == batch.entry().length()) {
+            index++;
+            at = 0;
+        }
+        return count;
+    }
+
+    @Override
+    public void close() throws IOException {
+        streams.close();
+    }
+}

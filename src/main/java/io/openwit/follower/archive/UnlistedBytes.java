@@ -1,0 +1,62 @@
+package io.openwit.follower.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.disk.Disk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Notes the streams that a rebuilt catalogue lists in part or not at all, because they are damaged. The note is a file
+/// `NAME.arrows.damaged` beside the stream.
+///
+/// Without the note, recovery and compaction would remove the unlisted bytes as the remains of a crash, and the scrub
+/// would not see them.
+final class UnlistedBytes {
+    private static final String SUFFIX = ".damaged";
+
+    private UnlistedBytes() {}
+
+    /// Replaces the notes of a day. The new ones are durable when this returns.
+    ///
+    /// @param unlisted the first damage that hides the rest of a stream, by the stream's path
+    static void note(Disk disk, Path dir, Map<Path, ArchiveDamage> unlisted) throws IOException {
+        for (ArchiveDamage damage : unlisted.values()) {
+            String text = "damaged at " + damage.offset() + ": " + damage.what() + "\n";
+            disk.replace(noteOf(damage.file()), ByteBuffer.wrap(text.getBytes(UTF_8)));
+        }
+        for (Path stream : noted(disk, dir)) {
+            if (!unlisted.containsKey(stream)) {
+                disk.delete(noteOf(stream));
+            }
+        }
+    }
+
+    static boolean isNoted(Disk disk, Path stream) {
+        return disk.exists(noteOf(stream));
+    }
+
+    /// The streams of a day that have a note.
+    static List<Path> noted(Disk disk, Path dir) throws IOException {
+        List<Path> noted = new ArrayList<>();
+        for (Path folder : DayFiles.folders(disk, dir)) {
+            disk.list(folder).stream()
+                    .filter(name -> name.endsWith(DayFiles.STREAM_SUFFIX + SUFFIX))
+                    .forEach(name -> noted.add(folder.resolve(name.substring(0, name.length() - SUFFIX.length()))));
+        }
+        return noted;
+    }
+
+    /// The damage of a stream that has a note.
+    static ArchiveDamage damageOf(Path stream) {
+        return new ArchiveDamage(
+                stream, 0, -1, "the catalogue does not list all of its batches, see " + noteOf(stream));
+    }
+
+    private static Path noteOf(Path stream) {
+        return stream.resolveSibling(stream.getFileName() + SUFFIX);
+    }
+}

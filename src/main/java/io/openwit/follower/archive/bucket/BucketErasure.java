@@ -1,0 +1,189 @@
+package io.openwit.follower.archive.bucket;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStore.Listed;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.bucket.Pack.Entry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Removes the batches of one tenant from the packs, a pack in each step. A pack is replaced under its name, even if
+/// no batch is left, so that its series stays complete.
+///
+/// Owned by the shipper's thread, except for [#waitsFor].
+public final class BucketErasure {
+    private static final long RETRY_NANOS = 5_000_000_000L;
+
+    private final ShipperConfig config;
+    private final ObjectStore store;
+    private final Disk disk;
+    private final Clocks clocks;
+    private final Order order;
+
+    /// The directories of the days that are left; null before the bucket is listed.
+    private @Nullable Queue<ObjectUrl> days;
+
+    private final Queue<Listed> packs = new ArrayDeque<>();
+
+    /// Packs that are tried again after all others.
+    private final Queue<Listed> damaged = new ArrayDeque<>();
+
+    private long dueNanos;
+    private volatile Optional<String> waitsFor;
+
+    /// What to erase: all of the tenant's batches that this node has shipped, except those behind its cut, and those of
+    /// absent nodes that arrived before the order.
+    ///
+    /// @param takingPart the ingest nodes that erase their own objects; the first of them also takes the absent nodes
+    /// @param cuts the bucket has batches behind them if it was turned off, or if the node was restored
+    public record Order(TenantId tenant, Instant ordered, Set<NodeId> takingPart, Map<NodeId, BatchId> cuts) {
+        private boolean isLater(Entry entry, boolean isOwn) {
+            BatchId id = entry.batch().id();
+            boolean hasArrivedLater = Instant.ofEpochSecond(0, entry.batch().arrivalNanos()).isAfter(ordered);
+            // A disk that was lost before the order may have had higher epochs, so the id alone does not decide.
+            BatchId cut = cuts.getOrDefault(id.node(), id);
+            return isOwn
+                    ? id.compareTo(cut) > 0 && (id.incarnation() == cut.incarnation() || hasArrivedLater)
+                    : hasArrivedLater;
+        }
+    }
+
+    BucketErasure(ShipperConfig config, ObjectStore store, Disk disk, Clocks clocks, Order order) {
+        this.config = config;
+        this.store = store;
+        this.disk = disk;
+        this.clocks = clocks;
+        this.order = order;
+        dueNanos = clocks.monotonicNanos();
+        waitsFor = Optional.of("the objects in " + config.url() + " are being listed");
+    }
+
+    /// Empty when the bucket has no batch of the tenant. Thread-safe.
+    public Optional<String> waitsFor() {
+        return waitsFor;
+    }
+
+    /// @return whether more work is due at once
+    boolean step() {
+        if (clocks.monotonicNanos() - dueNanos < 0) {
+            return false;
+        }
+        try {
+            advance();
+            return true;
+        } catch (IOException e) {
+            waitsFor = Optional.of(String.valueOf(e.getMessage()));
+            dueNanos = clocks.monotonicNanos() + RETRY_NANOS;
+            return false;
+        }
+    }
+
+    private void advance() throws IOException {
+        if (days == null) {
+            Set<ObjectUrl> found = new LinkedHashSet<>();
+            store.list(takesAbsentNodes() ? config.url() : config.folder(), object -> ShippedName.parse(object.url())
+                    .filter(name -> isErasedHere(name.folder()))
+                    .ifPresent(name -> found.add(ShippedName.dayOf(name.folder(), name.day()))));
+            days = new ArrayDeque<>(found);
+        } else if (!packs.isEmpty()) {
+            try {
+                rewrite(packs.element());
+            } catch (MalformedBatchException _) {
+                damaged.add(packs.element()); // reported when it is tried again
+            }
+            packs.remove();
+            waitsFor = Optional.of("the objects in " + config.url() + " are being rewritten: " + packs.size()
+                    + " of a day, and " + days.size() + " more days");
+        } else if (!days.isEmpty()) {
+            List<Listed> found = new ArrayList<>();
+            store.list(days.element(), object -> ShippedName.parse(object.url()).filter(ShippedName::isPack)
+                    .ifPresent(_ -> found.add(object)));
+            packs.addAll(found);
+            days.remove();
+        } else if (!damaged.isEmpty()) {
+            retry(damaged.element());
+            damaged.remove();
+        } else {
+            waitsFor = Optional.empty();
+        }
+    }
+
+    /// One node does this, because two that rewrite a pack for different tenants would undo each other's work.
+    private boolean takesAbsentNodes() {
+        return order.takingPart.stream().allMatch(node -> node.compareTo(config.node()) >= 0);
+    }
+
+    private boolean isErasedHere(ObjectUrl folder) {
+        return folder.equals(config.folder()) || folder.equals(config.url().resolve(folder.name()))
+                && order.takingPart.stream().noneMatch(node -> node.value().equals(folder.name()));
+    }
+
+    private void retry(Listed object) throws IOException {
+        try {
+            OptionalLong bytes = store.size(object.url());
+            if (bytes.isPresent()) {
+                rewrite(new Listed(object.url(), bytes.getAsLong(), object.modified()));
+            }
+        } catch (MalformedBatchException e) {
+            throw new IOException(object.url() + " may have rows of the tenant, and cannot be rewritten ("
+                    + e.getMessage() + "): delete this object", e);
+        }
+    }
+
+    private void rewrite(Listed object) throws IOException, MalformedBatchException {
+        Path draft = config.scratch().resolve("erased.pack");
+        boolean isOwn = config.folder().contains(object.url());
+        try (Pack pack = new Pack(store, object)) {
+            List<Entry> all;
+            try {
+                all = pack.readIndex();
+            } catch (NoSuchFileException _) {
+                return; // retention has deleted it
+            }
+            List<Entry> kept = all.stream()
+                    .filter(entry -> !entry.tenant().equals(order.tenant) || order.isLater(entry, isOwn))
+                    .toList();
+            if (kept.size() < all.size()) {
+                // The copy is needed, because each attempt of a put reads its content again.
+                copy(pack, kept, draft);
+                store.put(object.url(), ObjectContent.of(disk, draft));
+            }
+        } finally {
+            disk.delete(draft);
+        }
+    }
+
+    private void copy(Pack pack, List<Entry> kept, Path draft) throws IOException, MalformedBatchException {
+        disk.createDirectories(config.scratch());
+        try (DiskFile file = disk.create(draft)) {
+            byte[] head = Pack.head(kept);
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(head)}, 1, 0);
+            long at = head.length;
+            for (Entry entry : kept) {
+                file.write(new ByteBuffer[] {pack.bytesOf(entry)}, 1, at);
+                at += entry.batch().length();
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.openwit.follower.archive.bucket;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Queue;
+
+/// Deletes the expired days of one node in the bucket, once an hour. Owned by the shipper's thread.
+///
+/// A day must have expired by the clock of the WAL and by the clock of the store. A node with an empty disk cannot
+/// tell that its clock is wrong, and must not delete what its predecessor has shipped.
+final class BucketRetention {
+    private static final long HOUR_NANOS = 3_600_000_000_000L;
+    private static final long RETRY_NANOS = 60_000_000_000L;
+
+    /// Limits the names in memory. If more objects have expired, the bucket is listed again.
+    private static final int MAX_EXPIRED = 20_000;
+
+    private static final int DELETIONS_PER_STEP = 16;
+    private static final String SUBJECT = "retention";
+
+    private final ShipperConfig config;
+    private final ObjectStore store;
+    private final Shipper.Followed wal;
+    private final Clocks clocks;
+    private final Alarms alarms;
+    private final Queue<ObjectUrl> expired = new ArrayDeque<>();
+    private long dueNanos;
+
+    BucketRetention(ShipperConfig config, ObjectStore store, Shipper.Followed wal, Clocks clocks, Alarms alarms) {
+        this.config = config;
+        this.store = store;
+        this.wal = wal;
+        this.clocks = clocks;
+        this.alarms = alarms;
+        dueNanos = clocks.monotonicNanos();
+    }
+
+    /// @return whether more work is due at once
+    boolean step() {
+        try {
+            if (expired.isEmpty()) {
+                if (clocks.monotonicNanos() - dueNanos < 0 || wal.isClockSuspect().getAsBoolean()) {
+                    return false;
+                }
+                findExpired();
+                dueNanos = clocks.monotonicNanos() + (expired.size() == MAX_EXPIRED ? 0 : HOUR_NANOS);
+            }
+            for (int i = 0; i < DELETIONS_PER_STEP && !expired.isEmpty(); i++) {
+                store.delete(expired.remove());
+            }
+            if (expired.isEmpty()) {
+                alarms.clear(Alarm.ARCHIVE_BUCKET_FAILING, SUBJECT);
+            }
+            return true;
+        } catch (IOException e) {
+            expired.clear();
+            dueNanos = clocks.monotonicNanos() + RETRY_NANOS;
+            alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, SUBJECT, "expired days stay for now: " + e.getMessage());
+            return false;
+        }
+    }
+
+    private void findExpired() throws IOException {
+        ObjectUrl clock = config.folder().resolve("clock/now");
+        store.put(clock, ObjectContent.of(new byte[] {'\n'}));
+        List<Instant> ofStore = new ArrayList<>();
+        store.list(config.folder().resolve("clock"), object -> ofStore.add(object.modified()));
+        Instant ofWal = Instant.ofEpochSecond(0, wal.nowNanos().getAsLong());
+        Instant now = ofStore.stream().max(Comparator.naturalOrder()).map(time -> time.isBefore(ofWal) ? time : ofWal)
+                .orElseThrow(() -> new IOException(clock + " was written, but is not listed"));
+        LocalDate firstKept = firstKept(now);
+        store.list(config.folder(), object -> {
+            if (expired.size() < MAX_EXPIRED && ShippedName.parse(object.url())
+                    .filter(name -> name.folder().equals(config.folder()) && name.day().isBefore(firstKept))
+                    .isPresent()) {
+                expired.add(object.url());
+            }
+        });
+    }
+
+    /// Thread-safe.
+    LocalDate firstKept(Instant now) {
+        return LocalDate.ofInstant(now, ZoneOffset.UTC).minusDays(config.retentionDays() - 1L);
+    }
+}

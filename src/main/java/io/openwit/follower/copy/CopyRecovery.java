@@ -1,0 +1,365 @@
+package io.openwit.follower.copy;
+
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.copy.CopyHead.OutputMark;
+import io.openwit.follower.handoff.Destination;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Sends storage and the outputs the batches of earlier starts that the node's WAL lacks. After a restart on the same
+/// disk there are none, and only one head of each start is read. Afterwards it runs the [CopyRepair].
+///
+/// The [CopySweeper] finds the starts, and deletes them when this has delivered them. A start with damage is never
+/// deleted, so that its alarm outlasts a restart.
+///
+/// Owned by the thread that steps it, except for the methods that say otherwise.
+public final class CopyRecovery implements Stepper {
+    private static final Logger LOG = Logger.getLogger(CopyRecovery.class.getName());
+    private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15));
+
+    /// The alarm for rejected rows stands this long after the last of them, as it does for the output itself.
+    private static final long REJECTED_NANOS = 600_000_000_000L;
+
+    private final ObjectStore store;
+    private final Node node;
+    private final CopyRepair repair;
+    private final Executor executor;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Wakeup wakeup = new Wakeup();
+
+    /// The earlier starts in the last listing; null before the first.
+    private volatile @Nullable List<CopiedStart> found;
+
+    /// Each start as it was listed when all of it had been sent.
+    private final Map<CopyPlace, CopiedStart> sent = new ConcurrentHashMap<>();
+
+    /// The first damage of each start.
+    private final Map<CopyPlace, String> damaged = new ConcurrentHashMap<>();
+
+    /// For each start and recipient, the first object that is still owed.
+    private final Map<CopyPlace, Map<String, Long>> reached = new HashMap<>();
+
+    private final Set<Long> deliveredEpochs = ConcurrentHashMap.newKeySet();
+
+    /// The rows that each output has rejected in a `partial_success`, while its alarm stands.
+    private final Map<String, Long> rejectedRows = new HashMap<>();
+    private long rejectedAtNanos;
+
+    private volatile boolean isDone;
+    private int failures;
+    private long retryAtNanos;
+    private volatile boolean isStopped;
+
+    /// The node that recovers.
+    public interface Node {
+        /// The position up to which the node's WAL has, or has had, the batches of an earlier start; 0 if it has none.
+        long keptOf(CopyPlace start);
+
+        Erased erased();
+
+        /// The batches that the node has erased on a disk that it may have lost, by the notes in the store.
+        BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException;
+
+        /// The present way to an endpoint of an earlier start.
+        CopyTarget endpoint(Destination earlier) throws IOException;
+
+        CopyTarget output(String name) throws IOException;
+
+        /// Called when the store has no earlier start any more, and nothing is being repaired.
+        void forgetAnswers() throws IOException;
+    }
+
+    /// Batches of one start for one recipient.
+    ///
+    /// @param first the first object that may have some
+    /// @param end the number behind the last such object
+    /// @param onReached as [CopyReplay.Listener#reached]
+    record Part(
+            long first, long end, Predicate<CopiedBatch> isOwed, LongConsumer onReached, Consumer<String> onDamage) {}
+
+    /// @param executor runs the downloads
+    public CopyRecovery(
+            ObjectStore store, Node node, CopyRepair repair, Executor executor, Clocks clocks, Telemetry telemetry) {
+        this.store = store;
+        this.node = node;
+        this.repair = repair;
+        this.executor = executor;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        retryAtNanos = clocks.monotonicNanos();
+    }
+
+    /// Takes the earlier starts of a listing. Thread-safe.
+    void found(List<CopiedStart> starts) {
+        found = starts;
+        wakeup.wake();
+    }
+
+    /// Whether all that could be read of the earlier starts was sent, and no repair waits. Thread-safe.
+    public boolean isDone() {
+        return isDone && !isRepairing();
+    }
+
+    /// As [CopyRepair#isPending].
+    boolean isRepairing() {
+        return repair.isPending();
+    }
+
+    Node node() {
+        return node;
+    }
+
+    /// Whether this start has found an earlier one with the epoch, and has sent all its batches. Thread-safe.
+    public boolean hasDelivered(long epoch) {
+        return deliveredEpochs.contains(epoch);
+    }
+
+    /// Whether no object of the start is needed any more, apart from the batches that the WAL has too. Thread-safe.
+    boolean isDelivered(CopiedStart start) {
+        return isSent(start) && !damaged.containsKey(start.place());
+    }
+
+    private boolean isSent(CopiedStart start) {
+        return start.end() == start.floor() || start.equals(sent.get(start.place()));
+    }
+
+    /// Ends a replay after its current round. Thread-safe.
+    public void stop() {
+        isStopped = true;
+    }
+
+    @Override
+    public boolean step() {
+        if (clocks.monotonicNanos() - rejectedAtNanos > REJECTED_NANOS) {
+            rejectedRows.keySet().forEach(output -> telemetry.alarms().clear(Alarm.OUTPUT_PARTIAL_SUCCESS, output));
+            rejectedRows.clear();
+        }
+        List<CopiedStart> starts = found;
+        if (starts == null || isStopped || clocks.monotonicNanos() - retryAtNanos < 0) {
+            return false;
+        }
+        List<String> whyNot = new ArrayList<>();
+        try {
+            forgetAllBut(starts, whyNot);
+            for (CopiedStart start : starts) {
+                if (!isSent(start)) {
+                    recover(start, whyNot);
+                }
+            }
+            if (whyNot.isEmpty()) {
+                repair.run(this, starts, why -> fail(whyNot, why));
+            }
+        } catch (InterruptedException _) {
+            return false; // the node is stopping, or the start has turned out to be another node's
+        }
+        starts.stream().filter(this::isDelivered).forEach(start -> deliveredEpochs.add(start.place().epoch()));
+        isDone = starts.stream().allMatch(this::isSent);
+        if (whyNot.isEmpty()) {
+            failures = 0;
+            telemetry.alarms().clear(Alarm.WAL_COPY_RECOVERY_FAILING);
+        } else {
+            retryAtNanos = clocks.monotonicNanos() + BACKOFF.pauseNanos(failures++);
+        }
+        return false;
+    }
+
+    /// Raises the alarm at once, because the replays to the other recipients can take hours.
+    private void fail(List<String> whyNot, String why) {
+        whyNot.add(why);
+        if (!isStopped) {
+            telemetry.alarms().raise(Alarm.WAL_COPY_RECOVERY_FAILING, whyNot.getFirst());
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+
+    private void forgetAllBut(List<CopiedStart> starts, List<String> whyNot) {
+        Set<CopyPlace> places = starts.stream().map(CopiedStart::place).collect(Collectors.toSet());
+        for (CopyPlace place : List.copyOf(damaged.keySet())) {
+            if (!places.contains(place)) {
+                damaged.remove(place);
+                telemetry.alarms().clear(Alarm.WAL_COPY_DAMAGED, place.name());
+            }
+        }
+        sent.keySet().retainAll(places);
+        reached.keySet().retainAll(places);
+        try {
+            repair.forgetPassed();
+            if (places.isEmpty() && !isRepairing()) {
+                node.forgetAnswers();
+            }
+        } catch (IOException e) {
+            fail(whyNot, "the record of the recovery cannot be deleted: " + e.getMessage());
+        }
+    }
+
+    /// A recipient that fails does not keep the others from getting their batches.
+    private void recover(CopiedStart start, List<String> whyNot) throws InterruptedException {
+        CopyPlace place = start.place();
+        CopyReader reader;
+        BiPredicate<TenantId, BatchId> erased;
+        try {
+            erased = node.erasedEarlier(store);
+            reader = open(start);
+            reader.whyNoHead().ifPresent(line -> noteDamage(place, line));
+        } catch (IOException e) {
+            fail(whyNot, place.url() + " may have acknowledged rows that are not delivered: " + e.getMessage());
+            return;
+        }
+        int before = whyNot.size();
+        if (reader.head().isPresent()) {
+            CopyHead head = reader.head().get();
+            long kept = node.keptOf(place);
+            long first = head.end() <= kept ? head.number() + 1 : start.floor();
+            Predicate<CopiedBatch> isLost =
+                    batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
+            for (CopyDebt debt : CopyDebt.all(head)) {
+                try {
+                    replay(reader, debt, first, isLost);
+                } catch (IOException e) {
+                    fail(whyNot,
+                            "acknowledged rows in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
+                }
+            }
+        }
+        if (whyNot.size() == before) {
+            sent.put(place, start);
+        }
+    }
+
+    private void replay(CopyReader reader, CopyDebt debt, long first, Predicate<CopiedBatch> isLost)
+            throws IOException, InterruptedException {
+        CopyPlace place = reader.start().place();
+        Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());
+        long from = Math.max(Math.max(first, debt.firstObject()), numbers.getOrDefault(debt.toString(), 0L));
+        if (from >= reader.start().end()) {
+            return;
+        }
+        CopyTarget target = switch (debt) {
+            case CopyDebt.ToEndpoint(Destination endpoint) -> node.endpoint(endpoint);
+            case CopyDebt.ToOutput(OutputMark output) -> node.output(output.name());
+        };
+        LongConsumer onReached = number -> numbers.merge(debt.toString(), number, Math::max);
+        Part part =
+                new Part(from, Long.MAX_VALUE, isLost.and(debt::includes), onReached, line -> noteDamage(place, line));
+        LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
+        Progress progress = send(reader, part, target, debt.toString());
+        LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + debt + " batches="
+                + progress.batches + " rows=" + progress.rows);
+    }
+
+    CopyReader open(CopiedStart start) throws IOException {
+        return new CopyReader(store, executor, start);
+    }
+
+    /// Lists a start, and opens it.
+    CopyReader open(CopyPlace place) throws IOException {
+        return open(CopiedStart.empty(place).listAgain(store));
+    }
+
+    /// Sends the batches of a part whose tenants are not erased, and waits for the answers.
+    ///
+    /// @param recipient its name in messages
+    Progress send(CopyReader reader, Part part, CopyTarget target, String recipient)
+            throws IOException, InterruptedException {
+        Progress progress = new Progress(reader.start().place(), part, recipient);
+        Predicate<CopiedBatch> isOwed = part.isOwed.and(batch -> !node.erased().covers(batch.tenant(), batch.id()));
+        try (CopyReplay replay = new CopyReplay(target, isOwed, progress, clocks)) {
+            replay.run(reader, part.first, part.end);
+        }
+        return progress;
+    }
+
+    private boolean isOwn(CopyPlace place) {
+        List<CopiedStart> starts = found;
+        return place.equals(repair.place())
+                || (starts != null && starts.stream().anyMatch(start -> start.place().equals(place)));
+    }
+
+    private void noteDamage(CopyPlace place, String line) {
+        LOG.warning("the copy of the WAL is damaged: " + line);
+        telemetry.alarms().raise(Alarm.WAL_COPY_DAMAGED, place.name(), damaged.computeIfAbsent(place, _ -> line)
+                + "; the intact batches are sent; to accept the loss, delete " + place.url());
+    }
+
+    final class Progress implements CopyReplay.Listener {
+        private final CopyPlace place;
+        private final Part part;
+        private final String recipient;
+        private long batches;
+        private long rows;
+
+        private Progress(CopyPlace place, Part part, String recipient) {
+            this.place = place;
+            this.part = part;
+            this.recipient = recipient;
+        }
+
+        @Override
+        public void answered(int answeredRows) {
+            batches++;
+            rows += answeredRows;
+            telemetry.metrics().walCopy.replayedRows.inc(answeredRows);
+        }
+
+        /// As on the live path, the rows are not sent again, because the backend would store the others twice.
+        @Override
+        public boolean answeredInPart(int sentRows) {
+            answered(sentRows);
+            return true;
+        }
+
+        @Override
+        public void rejected(long rejected, String why) {
+            rejectedAtNanos = clocks.monotonicNanos();
+            telemetry.alarms().raise(Alarm.OUTPUT_PARTIAL_SUCCESS, recipient, recipient + " has rejected "
+                    + rejectedRows.merge(recipient, rejected, Long::sum) + " rows from " + place.url()
+                    + ", which the archive may lack: " + (why.isEmpty() ? "it gave no reason" : why));
+        }
+
+        @Override
+        public void refused(String why) {
+            LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + why);
+        }
+
+        @Override
+        public void damaged(String line) {
+            part.onDamage.accept(line);
+        }
+
+        @Override
+        public void reached(long number) throws InterruptedException {
+            part.onReached.accept(number);
+            if (isStopped || !isOwn(place)) {
+                throw new InterruptedException("the replay is not wanted any more");
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.openwit.follower.handoff;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.zip.CRC32C;
+
+/// The form of `endpoints.txt`, in the WAL and in the archive: lines that end with a list of endpoints, and then the
+/// checksum of these lines.
+final class EndpointFile {
+    static final String NAME = "endpoints.txt";
+
+    private static final String CHECKSUM = "crc32c ";
+
+    private EndpointFile() {}
+
+    /// The text of the file; empty if there is no such file.
+    static String read(Disk disk, Path path) throws IOException {
+        if (!disk.exists(path)) {
+            return "";
+        }
+        try (DiskFile file = disk.openForReading(path)) {
+            ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
+            file.read(text, 0);
+            return new String(text.array(), 0, text.position(), UTF_8);
+        }
+    }
+
+    static void write(Disk disk, Path path, String text) throws IOException {
+        disk.replace(path, ByteBuffer.wrap(text.getBytes(UTF_8)));
+    }
+
+    /// The lines before the checksum. Earlier releases wrote no checksum.
+    ///
+    /// @throws IllegalArgumentException the checksum does not match
+    static List<String> lines(String text) {
+        int checksumAt = text.indexOf(CHECKSUM);
+        String lines = checksumAt < 0 ? text : text.substring(0, checksumAt);
+        if (checksumAt >= 0 && !text.substring(checksumAt).equals(checksum(lines))) {
+            throw new IllegalArgumentException("its checksum does not match");
+        }
+        return lines.lines().toList();
+    }
+
+    /// The text of a file with these lines.
+    static String text(List<String> lines) {
+        String text = lines.stream().map(line -> line + "\n").collect(Collectors.joining());
+        return text + checksum(text);
+    }
+
+    /// The end of a line.
+    static String words(List<Destination> endpoints) {
+        return endpoints.stream().map(Destination::toString).collect(Collectors.joining(" "));
+    }
+
+    /// Reads the end of a line.
+    ///
+    /// @param first the index of the first endpoint among the words
+    static List<Destination> endpoints(String[] words, int first) {
+        return Arrays.stream(words).skip(first).map(Destination::parse).toList();
+    }
+
+    private static String checksum(String text) {
+        CRC32C crc = new CRC32C();
+        crc.update(text.getBytes(UTF_8));
+        return CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
+    }
+}

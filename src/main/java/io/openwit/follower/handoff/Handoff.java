@@ -1,0 +1,267 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.Pace;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.LoopTimes.State;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wal.Follower;
+import io.openwit.wal.Frame;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+
+/// Follows the WAL and sends every batch to one recipient until the recipient has answered it. This loop serves storage
+/// and all outputs; a [HandoffWire] speaks the protocol and decides what each answer means.
+///
+/// The *window* holds each batch from the oldest unanswered one to the last that was read, in WAL order, at most
+/// [#MAX_WINDOW]. Many batches are in flight, bounded by their bytes, and are answered in any order. The follower's
+/// durable position is the end of the prefix that is answered. A batch that has to be sent again is read from the WAL
+/// again.
+///
+/// Owned by the thread that steps it, except for [#storedBytes], [#sentBytes] and [#setAside].
+public final class Handoff implements Stepper, AutoCloseable {
+    /// The largest number of batches from the oldest unanswered one to the last that was read. Storage must remember
+    /// the ids of so many.
+    public static final int MAX_WINDOW = 65_536;
+
+    /// The longest wait for news while there are more batches than may be sent.
+    public static final long LOOK_NANOS = 20_000_000L;
+
+    private static final int BATCHES_PER_COMMIT = 1_000;
+    private static final long COMMIT_NANOS = 200_000_000L;
+
+    /// Without a backlog, each round takes the batches and the answers of this time.
+    private static final Duration GATHER = Duration.ofMillis(20);
+
+    /// A caught-up handoff counts as blocked when a batch of this age has no answer.
+    private static final long BLOCKED_NANOS = 100_000_000L;
+
+    private final Backlog<?> backlog;
+    private final Follower follower;
+    private final BatchReader reader;
+    private final DeliveryWindow<?> window;
+    private final HandoffWire wire;
+    private final Optional<Skipping> skipping;
+    private final Clocks clocks;
+    private final RandomGenerator random;
+    private final Telemetry telemetry;
+    private final Pace pace;
+    private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
+
+    private int readFailures;
+    private long readRetryAtNanos;
+    private long committed;
+    private long erasuresSeen;
+    private long nextCommitNanos;
+    private volatile long storedBytes;
+    private volatile long sentBytes;
+
+    /// An operator's request to move a batch to the dead letters.
+    ///
+    /// @param maySetAside whether the tenant's batches may be moved
+    private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAside> result) {}
+
+    /// @param wire over the same backlog; owned by this from now on
+    /// @param skipping empty if no batch is ever skipped
+    public Handoff(
+            Backlog<?> backlog,
+            HandoffWire wire,
+            Optional<Skipping> skipping,
+            Clocks clocks,
+            RandomGenerator random,
+            Telemetry telemetry) {
+        this.backlog = backlog;
+        this.wire = wire;
+        this.skipping = skipping;
+        this.clocks = clocks;
+        this.random = random;
+        this.telemetry = telemetry;
+        follower = backlog.follower();
+        reader = backlog.reader();
+        window = backlog.window();
+        long now = clocks.monotonicNanos();
+        readRetryAtNanos = now;
+        nextCommitNanos = now;
+        pace = new Pace(GATHER, now);
+        storedBytes = reader.readTo().bytes();
+        sentBytes = storedBytes;
+    }
+
+    public Follower follower() {
+        return follower;
+    }
+
+    /// As [Backlog#keepDamageIn]. Call this before the first step.
+    public void keepDamageIn(Skipping.Recorder recorder) {
+        backlog.keepDamageIn(recorder);
+    }
+
+    /// The position up to which the recipient has answered everything, and that is forced; in bytes since the WAL
+    /// began. Thread-safe.
+    public long storedBytes() {
+        return storedBytes;
+    }
+
+    /// The position up to which everything was sent at least once, in bytes since the WAL began. Thread-safe.
+    public long sentBytes() {
+        return sentBytes;
+    }
+
+    /// Moves a batch that waits for the recipient to the dead letters. Thread-safe.
+    ///
+    /// @param maySetAside tells whether the tenant's batches may be moved; a batch of another tenant counts as unknown
+    /// @return completes when the handoff's thread has done it
+    public CompletableFuture<SetAside> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
+        CompletableFuture<SetAside> result = new CompletableFuture<>();
+        requests.add(new Request(batch, maySetAside, result));
+        backlog.news();
+        return result;
+    }
+
+    @Override
+    public boolean step() {
+        long now = clocks.monotonicNanos();
+        boolean worked = wire.hear(now);
+        worked |= backlog.letters().hear(now);
+        dropErased();
+        if (skipping.isPresent() && skipping.get().skipIfDue(wire, now)) {
+            worked = true;
+            nextCommitNanos = now;
+        }
+        boolean mayRead = now - readRetryAtNanos >= 0;
+        try {
+            worked |= serveRequests();
+            if (mayRead && wire.send(now)) {
+                worked = true;
+                pace.worked(now);
+            }
+            commit(now);
+            if (mayRead && readFailures > 0) {
+                readFailures = 0;
+                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, backlog.recipient().subject());
+            }
+        } catch (IOException e) {
+            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, random);
+            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient().subject(), "the handoff to "
+                    + backlog.recipient() + " cannot read the WAL, or force its position: " + e.getMessage());
+        }
+        // A batch that was sent once counts as sent, even if it has to be sent again.
+        sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), wire.firstWaitingBytes()));
+        return worked && !isCaughtUp();
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        long now = clocks.monotonicNanos();
+        if (isBlocked(now)) {
+            telemetry.loopTimes().enter(State.BLOCKED);
+        }
+        if (isCaughtUp() && pace.rest(now, maxNanos)) {
+            return;
+        }
+        if (wire.hasNews() || !requests.isEmpty() || backlog.letters().hasNews()) {
+            return;
+        }
+        long wait = maxNanos;
+        if (window.done() > committed) {
+            wait = Math.min(wait, Math.max(0, nextCommitNanos - now));
+        }
+        if (now - readRetryAtNanos < 0) {
+            backlog.awaitNews(Math.min(wait, readRetryAtNanos - now));
+        } else if (wire.isCongested() || !reader.caughtUp()) {
+            // There are more batches than may be sent now. The recipient will have news, or a pause will end.
+            backlog.awaitNews(Math.min(wait, LOOK_NANOS));
+        } else {
+            follower.awaitMore(Math.min(wait, wire.nanosUntilDue(now)));
+        }
+    }
+
+    /// Closes the wire. The next start sends the unanswered batches again.
+    ///
+    /// Call this when no thread steps any more.
+    @Override
+    public void close() throws IOException {
+        for (Request request = requests.poll(); request != null; request = requests.poll()) {
+            request.result.complete(new SetAside.Refused("as the node is stopping"));
+        }
+        wire.close();
+        reader.close();
+        backlog.recordDamage();
+        if (window.done() > committed) {
+            follower.commit();
+        }
+    }
+
+    /// Whether every batch of the WAL was sent, and no operator waits.
+    private boolean isCaughtUp() {
+        return reader.caughtUp() && !wire.isBusy() && requests.isEmpty();
+    }
+
+    /// Ends the delivery of the batches whose tenant was erased after they had entered the window.
+    private void dropErased() {
+        Erased erased = follower.erased();
+        long changes = erased.changes();
+        if (changes == erasuresSeen || !backlog.letters().isIdle()) {
+            return;
+        }
+        erasuresSeen = changes;
+        for (Delivery delivery : window.unansweredBefore(Long.MAX_VALUE)) {
+            if (!delivery.isDone() && erased.covers(delivery.tenant, delivery.id)) {
+                wire.drop(delivery.id);
+            }
+        }
+        window.slide();
+    }
+
+    /// Whether a wait is one for the recipient or for a retry, and not for new batches.
+    private boolean isBlocked(long now) {
+        return !isCaughtUp()
+                || now - readRetryAtNanos < 0
+                || (!window.isEmpty() && follower.nowNanos() - window.oldest().arrivalNanos > BLOCKED_NANOS);
+    }
+
+    private boolean serveRequests() throws IOException {
+        Request request = requests.poll();
+        if (request == null) {
+            return false;
+        }
+        try {
+            Delivery delivery = window.find(request.batch);
+            Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
+            if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
+                request.result.complete(new SetAside.NotWaiting());
+            } else {
+                wire.setAside(frame, request.result);
+            }
+        } catch (IOException e) {
+            request.result.complete(new SetAside.Refused("as the WAL cannot be read"));
+            throw e;
+        }
+        return true;
+    }
+
+    private void commit(long now) throws IOException {
+        backlog.recordDamage();
+        long uncommitted = window.done() - committed;
+        boolean hasMoved = uncommitted > 0 || reader.hasUnforcedDamage();
+        if (!hasMoved || (uncommitted < BATCHES_PER_COMMIT && now - nextCommitNanos < 0)) {
+            return;
+        }
+        nextCommitNanos = now + COMMIT_NANOS;
+        follower.commit();
+        committed = window.done();
+        wire.committed();
+        storedBytes = follower.durable().bytes();
+    }
+}

@@ -1,0 +1,70 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.wal.Frame;
+import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.read.RowFilter;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedMessages;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+
+/// Removes duplicates from the rows of a frame. Rows without duplicates keep their sealed bytes; the others are sealed
+/// again. Owned by one thread.
+public final class UniqueRows implements AutoCloseable {
+    /// The memory for one batch that is opened and sealed again.
+    public static final long MAX_BYTES = 512L << 20;
+
+    private final BufferAllocator allocator = new RootAllocator(MAX_BYTES);
+    private final RowOpener opener = new RowOpener(MAX_BYTES);
+    private final Sealer sealer = new Sealer(Sealer.Codec.LZ4_FRAME);
+
+    /// @param frame not header-only
+    /// @return dictionaries, then one record batch, from position to limit; lent as [Frame#lentRows] says
+    /// @throws IOException the WAL cannot be read
+    /// @throws MalformedBatchException the rows are not what was sealed
+    public ByteBuffer of(Frame frame) throws IOException, MalformedBatchException {
+        ByteBuffer rows = frame.lentRows();
+        return frame.hasDuplicates()
+                ? RowFilter.keep(frame.header().signal(), rows, frame.keep(), allocator, sealer)
+                : rows;
+    }
+
+    /// As [#of(Frame)], for a batch that was read without opening the WAL.
+    ///
+    /// @param rows of the batch, as they were sealed
+    /// @param keep at least one row, and no duplicates
+    ByteBuffer of(BatchHeader header, ByteBuffer rows, BitSet keep) throws MalformedBatchException {
+        boolean isWhole = keep.cardinality() == header.rows();
+        return isWhole ? rows : RowFilter.keep(header.signal(), rows, keep, allocator, sealer);
+    }
+
+    /// The selected ones among some rows of a batch.
+    ///
+    /// @param sealed the result may share its bytes
+    /// @param wanted loses the rows that are not selected
+    /// @throws MalformedBatchException the rows are not what was sealed
+    public ChosenRows of(Signal signal, ByteBuffer sealed, BitSet wanted, Selection selection)
+            throws MalformedBatchException {
+        if (selection.looksAtRows(signal)) {
+            selection.narrow(opener.open(signal, sealed), wanted);
+        }
+        int count = wanted.cardinality();
+        if (count == 0) {
+            return new ChosenRows(ByteBuffer.allocate(0), 0);
+        }
+        boolean isWhole = count == SealedMessages.of(sealed).record().rows();
+        return new ChosenRows(isWhole ? sealed : RowFilter.keep(signal, sealed, wanted, allocator, sealer), count);
+    }
+
+    @Override
+    public void close() {
+        allocator.close();
+    }
+}

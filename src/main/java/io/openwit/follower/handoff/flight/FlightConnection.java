@@ -1,0 +1,175 @@
+package io.openwit.follower.handoff.flight;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
+import io.grpc.ClientCall;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
+import io.openwit.base.model.Signal;
+import io.openwit.base.net.GrpcChannels;
+import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.TlsFailure;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.wire.flight.BatchLookup;
+import io.openwit.wire.flight.JoinedMessages;
+import io.openwit.wire.flight.SenderEpoch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
+
+/// The connection to an Arrow Flight endpoint. It is made with the first stream, and again after it breaks. Owned by
+/// one thread, except for [#close].
+final class FlightConnection implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(FlightConnection.class.getName());
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final int MAX_ANSWER_BYTES = 1 << 20;
+    private static final long CLOSE_SECONDS = 2;
+
+    /// Pings go out after this much silence of the endpoint while a stream is open. Stock gRPC servers permit a ping
+    /// every 5 minutes, and end the connection after three that come earlier.
+    static final long KEEPALIVE_SECONDS = 310;
+
+    /// A connection that does not answer a ping for this long is dead.
+    private static final long KEEPALIVE_TIMEOUT_SECONDS = 20;
+
+    /// A stream is not ready for more while gRPC holds 1 MiB of it.
+    private static final CallOptions PUT = CallOptions.DEFAULT.withOnReadyThreshold(1 << 20);
+
+    /// HTTP/2 passes no more than the high mark to the socket in one write. Netty's default is 64 KiB.
+    private static final WriteBufferWaterMark SOCKET_WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
+
+    private final FlightEndpoint endpoint;
+    private final boolean isInside;
+    private final Optional<Path> tokenFile;
+    private final Acknowledge acknowledge;
+    private final ManagedChannel channel;
+
+    FlightConnection(HandoffConfig config) {
+        this(
+                config,
+                config.inside()
+                        .map(storage -> storage.connect().get())
+                        .orElseGet(() -> channelTo(config.endpoint(), config.tls(), proxyOf(config))));
+    }
+
+    /// @param newChannel to the endpoint; owned by this from now on
+    FlightConnection(HandoffConfig config, ManagedChannel newChannel) {
+        endpoint = config.endpoint();
+        isInside = config.inside().isPresent();
+        tokenFile = isInside ? Optional.empty() : config.tokenFile();
+        acknowledge = config.acknowledge();
+        channel = newChannel;
+    }
+
+    /// The proxy through which the endpoint is reached.
+    static Optional<Via> proxyOf(HandoffConfig config) {
+        FlightEndpoint to = config.endpoint();
+        return config.ofOutput().flatMap(proxies -> proxies.forGrpc(to.host(), to.port(), to.tls()));
+    }
+
+    private static ManagedChannel channelTo(FlightEndpoint endpoint, Optional<ClientTls> tls, Optional<Via> proxy) {
+        ChannelCredentials credentials = endpoint.tls()
+                ? tls.map(its -> NettySslContextChannelCredentials.create(its.forGrpc()))
+                        .orElseGet(TlsChannelCredentials::create)
+                : InsecureChannelCredentials.create();
+        NettyChannelBuilder builder = GrpcChannels.to(
+                endpoint.host(), endpoint.port(), JoinedMessages.unwrapping(credentials), proxy);
+        // gRPC's own threads only put events into a queue, so they need no executor.
+        return builder.directExecutor()
+                .disableRetry()
+                .flowControlWindow(MAX_ANSWER_BYTES) // a fixed window: tuning it costs a ping for each answer
+                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SOCKET_WRITES)
+                .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                .build();
+    }
+
+    /// The headers of a new stream: the token, read from its file each time.
+    ///
+    /// @throws IOException the token file cannot be read
+    Metadata headers() throws IOException {
+        Metadata headers = new Metadata();
+        if (tokenFile.isPresent()) {
+            headers.put(AUTHORIZATION, "Bearer " + Files.readString(tokenFile.get(), UTF_8).strip());
+        }
+        return headers;
+    }
+
+    /// Opens a stream.
+    ///
+    /// @param events takes what the endpoint says on the stream
+    /// @param news called by gRPC's threads when there may be something to do
+    <B> PutStream<B> open(Metadata headers, Signal signal, Queue<PutStream.Event<B>> events, Runnable news) {
+        PutCall call = isInside ? new PutCall.InProcess(channel, PUT) : new PutCall.OverNetwork(channel, PUT);
+        return new PutStream<>(call, headers, signal, acknowledge, events, news);
+    }
+
+    /// Prepares a call that tells the endpoint this node's epoch.
+    ClientCall<SenderEpoch, byte[]> tell(CallOptions options) {
+        return channel.newCall(SenderEpoch.METHOD, options);
+    }
+
+    /// Prepares a call that asks the endpoint which batches it lacks.
+    ClientCall<byte[], byte[]> lookUp(CallOptions options) {
+        return channel.newCall(BatchLookup.METHOD, options);
+    }
+
+    /// Gives the next stream a new connection. The present one may be dead, and TCP needs a quarter of an hour to
+    /// notice. Open streams stay on it until they end.
+    void connectAnew() {
+        channel.enterIdle();
+    }
+
+    /// Ends gRPC's own pause after a failure, which may last two minutes.
+    void retryNow() {
+        channel.resetConnectBackoff();
+    }
+
+    /// Ends all streams.
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        try {
+            if (!channel.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+                LOG.warning("connection to storage is slow to end: endpoint=" + endpoint);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// The status as one line for a message.
+    static String words(Status status) {
+        String description = status.getDescription() == null ? "" : " " + status.getDescription();
+        Throwable cause = status.getCause();
+        Optional<String> certificate = TlsFailure.words(cause);
+        if (certificate.isPresent()) {
+            return shortened(status.getCode() + " " + certificate.get());
+        }
+        return shortened(status.getCode() + description + (cause == null ? "" : " (" + cause.getMessage() + ")"));
+    }
+
+    /// A line of at most 300 characters.
+    static String shortened(String text) {
+        String line = text.replaceAll("\\p{Cntrl}+", " ");
+        return line.length() <= 300 ? line : line.substring(0, 300) + "…";
+    }
+}

@@ -1,0 +1,236 @@
+package io.openwit.follower.handoff.flight;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.model.Wakeup;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.wire.flight.BatchMetadata;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/// The [Resender] for an Arrow Flight endpoint.
+///
+/// A batch is sent without `sender_epoch` and `settled`, so the endpoint looks its id up. A stream that breaks, or an
+/// endpoint that is silent for longer than `answerTimeout`, ends the work with an [IOException]. After a refusal, the
+/// batches of the stream are sent again, each alone. The listener is told of each batch that is refused alone, and the
+/// others go on.
+///
+/// Owned by one thread, which waits in here, except for [#abort].
+public final class FlightResender implements Resender {
+    private static final long LOOK_NANOS = 50_000_000L;
+
+    private final HandoffConfig config;
+    private final SentRows sentRows;
+    private final Clocks clocks;
+    private final String endpoint;
+    private final FlightConnection connection;
+    private final Metadata headers;
+    private final ConcurrentLinkedQueue<PutStream.Event<Sent>> events = new ConcurrentLinkedQueue<>();
+    private final Wakeup wakeup = new Wakeup();
+
+    /// The open streams, one a signal.
+    private final Map<Signal, PutStream<Sent>> streams = new EnumMap<>(Signal.class);
+
+    private AnswerListener onAnswer = AnswerListener.NONE;
+    private Consumer<String> onRefusal = why -> {};
+    private long inFlightBytes;
+    private long heardAtNanos;
+
+    private record Sent(BatchId id, Signal signal, OutgoingBatch messages, int bytes) {}
+
+    /// @throws IOException the token file cannot be read
+    public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
+        this.config = config;
+        this.clocks = clocks;
+        sentRows = new SentRows(config.compression(), config.inside());
+        endpoint = config.endpoint().toString();
+        connection = new FlightConnection(config);
+        headers = connection.headers();
+        heardAtNanos = clocks.monotonicNanos();
+    }
+
+    @Override
+    public String endpoint() {
+        return endpoint;
+    }
+
+    @Override
+    public void listen(AnswerListener answers, Consumer<String> refusals) {
+        onAnswer = answers;
+        onRefusal = refusals;
+    }
+
+    @Override
+    public void send(
+            BatchId id, Optional<Origin> origin, TenantId tenant, Signal signal, int rows, ByteBuffer messages)
+            throws IOException, MalformedBatchException, InterruptedException {
+        BatchMetadata metadata = new BatchMetadata(
+                id,
+                tenant,
+                signal,
+                rows,
+                Optional.of(id.node()),
+                BatchMetadata.REPLAY,
+                Optional.empty(),
+                origin,
+                Optional.empty());
+        OutgoingBatch flight = sentRows.messages(messages, metadata);
+        Sent batch = new Sent(id, signal, flight, flight.bytes());
+        if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {
+            // Only the end of a stream makes room.
+            streams.values().forEach(PutStream::finish);
+        }
+        await(() -> !isFinishing(signal) && hasRoomFor(batch));
+        put(batch);
+    }
+
+    private boolean hasRoomFor(Sent batch) {
+        return inFlightBytes == 0 || inFlightBytes + batch.bytes <= config.maxInFlightBytes();
+    }
+
+    private boolean isFinishing(Signal signal) {
+        PutStream<Sent> stream = streams.get(signal);
+        return stream != null && stream.isFinishing();
+    }
+
+    @Override
+    public void awaitAnswers() throws IOException, InterruptedException {
+        streams.values().forEach(PutStream::finish);
+        await(() -> inFlight() == 0);
+    }
+
+    @Override
+    public void close() {
+        streams.values().forEach(stream -> stream.cancel("the sender is stopping"));
+        connection.close();
+    }
+
+    /// Ends all streams, so that the owner's thread fails with an [IOException]. Thread-safe.
+    void abort() {
+        connection.close();
+    }
+
+    private PutStream<Sent> put(Sent batch) throws IOException, InterruptedException {
+        PutStream<Sent> stream = readyStream(batch.signal);
+        if (inFlightBytes == 0) {
+            heardAtNanos = clocks.monotonicNanos();
+        }
+        inFlightBytes += batch.bytes;
+        stream.send(batch.id.toString(), batch, batch.messages);
+        stream.flush();
+        if (config.acknowledge() == Acknowledge.PER_STREAM && stream.sent() >= config.streamBatches()) {
+            stream.finish();
+        }
+        return stream;
+    }
+
+    private PutStream<Sent> readyStream(Signal signal) throws IOException, InterruptedException {
+        while (true) {
+            PutStream<Sent> stream =
+                    streams.computeIfAbsent(signal, _ -> connection.open(headers, signal, events, wakeup::wake));
+            await(() -> stream.ready() || streams.get(signal) != stream);
+            if (streams.get(signal) == stream) {
+                return stream;
+            }
+            // The endpoint has ended this stream meanwhile, with nothing in flight on it.
+        }
+    }
+
+    private void await(BooleanSupplier condition) throws IOException, InterruptedException {
+        long since = clocks.monotonicNanos();
+        hear();
+        while (!condition.getAsBoolean()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted while " + endpoint + " was to answer");
+            }
+            long quietSince = since - heardAtNanos > 0 ? since : heardAtNanos;
+            long silent = clocks.monotonicNanos() - (inFlightBytes == 0 ? quietSince : heardAtNanos);
+            if (silent > config.answerTimeout().toNanos() && !isCommitting()) {
+                throw new IOException(endpoint + " has been silent for " + silent / 1_000_000 + " ms, with "
+                        + inFlight() + " batches unanswered");
+            }
+            wakeup.await(LOOK_NANOS);
+            hear();
+        }
+    }
+
+    /// Whether the endpoint may be about to commit a stream. It would store the batches twice if they came again, so
+    /// this waits as long as the connection answers pings.
+    private boolean isCommitting() {
+        return config.acknowledge() == Acknowledge.PER_STREAM && inFlight() > 0;
+    }
+
+    private int inFlight() {
+        return streams.values().stream().mapToInt(stream -> stream.inFlight().size()).sum();
+    }
+
+    private void hear() throws IOException, InterruptedException {
+        for (PutStream.Event<Sent> event = events.poll(); event != null; event = events.poll()) {
+            heardAtNanos = clocks.monotonicNanos();
+            PutStream<Sent> stream = event.stream();
+            for (Sent taken : taken(event)) {
+                inFlightBytes -= taken.bytes;
+                onAnswer.answered(taken.id);
+            }
+            if (event instanceof PutStream.Event.Ended<Sent> ended) {
+                streams.values().remove(stream);
+                hearEnd(List.copyOf(stream.inFlight()), ended.status());
+            }
+        }
+    }
+
+    private List<Sent> taken(PutStream.Event<Sent> event) throws IOException {
+        try {
+            return event.stream().taken(event);
+        } catch (IOException e) {
+            throw new IOException(
+                    endpoint + ": " + e.getMessage()
+                            + "; for endpoints without answers say --acknowledge per_stream",
+                    e);
+        }
+    }
+
+    /// @param unanswered the batches that were in flight on the stream
+    private void hearEnd(List<Sent> unanswered, Status status) throws IOException, InterruptedException {
+        if (status.isOk() && unanswered.isEmpty()) {
+            return;
+        }
+        if (!Refusals.isRefusal(status)) {
+            throw new IOException(endpoint + " ended the stream with " + (inFlight() + unanswered.size())
+                    + " batches unanswered: " + FlightConnection.words(status));
+        }
+        if (unanswered.isEmpty()) {
+            throw new IOException(endpoint + " refuses the stream: " + FlightConnection.words(status));
+        }
+        unanswered.forEach(batch -> inFlightBytes -= batch.bytes);
+        if (unanswered.size() == 1) {
+            onRefusal.accept(
+                    endpoint + " refuses batch " + unanswered.getFirst().id + ": " + FlightConnection.words(status));
+            return;
+        }
+        for (Sent suspect : unanswered) {
+            sendAlone(suspect);
+        }
+    }
+
+    /// Sends a batch on a stream of its own, so that a refusal names it.
+    private void sendAlone(Sent batch) throws IOException, InterruptedException {
+        put(batch).finish();
+        await(() -> !streams.containsKey(batch.signal));
+    }
+}

@@ -1,0 +1,45 @@
+package io.openwit.follower.handoff.flight;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.StorageInside;
+import io.openwit.wire.columnar.read.PlainRows;
+import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.WholeBatch;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Makes messages of sealed rows. Not thread-safe.
+final class SentRows {
+    /// Null if the rows are sent as they were sealed.
+    private final @Nullable PlainRows plain;
+
+    private final Optional<StorageInside> inside;
+
+    /// @param inside the receiver, if it is in this process
+    SentRows(Compression compression, Optional<StorageInside> inside) {
+        this.inside = inside;
+        plain = switch (compression) {
+            case LZ4 -> null;
+            case NONE -> new PlainRows();
+        };
+    }
+
+    /// @param rows from position to limit; the result may share their bytes
+    /// @throws MalformedBatchException the rows are not what was sealed
+    OutgoingBatch messages(ByteBuffer rows, BatchMetadata metadata) throws MalformedBatchException {
+        ByteBuffer sent = plain == null ? rows : plain.of(rows);
+        SealedMessages sealed = SealedMessages.of(sent);
+        if (inside.isPresent()) {
+            return new OutgoingBatch.Whole(new WholeBatch(metadata, copyOf(sent), inside.get().isSealedHere(metadata)));
+        }
+        return new OutgoingBatch.Messages(sealed, ByteBuffer.wrap(metadata.json()));
+    }
+
+    /// Outside of the heap, from where storage writes the rows to its disk without another copy.
+    private static ByteBuffer copyOf(ByteBuffer rows) {
+        return ByteBuffer.allocateDirect(rows.remaining()).put(rows.duplicate()).flip();
+    }
+}

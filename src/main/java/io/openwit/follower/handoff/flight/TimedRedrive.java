@@ -1,0 +1,185 @@
+package io.openwit.follower.handoff.flight;
+
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Redrive;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Sends refused batches to their endpoint again, without an operator, until they are too old.
+///
+/// A letter is sent when its age is 1, 2, 4, 8, 16, 32 and 64 minutes, and then every hour. The age counts from the
+/// first refusal, which stands in the letter, so a restart changes nothing. After `giveUpAfter` the letter waits for an
+/// operator's redrive. A letter whose rows cannot be opened, or that an operator has set aside, waits for one from the
+/// beginning.
+///
+/// Letters are sent one by one, and the sender rests for four fifths of the time, so the endpoint and the network keep
+/// most of their capacity for new batches. The endpoint knows a batch by its id, so a letter that is sent twice is
+/// stored once.
+///
+/// Owned by the thread that steps it, except for [#stop].
+public final class TimedRedrive implements Stepper {
+    private static final Logger LOG = Logger.getLogger(TimedRedrive.class.getName());
+
+    private static final long MINUTE_NANOS = 60_000_000_000L;
+    private static final long HOUR_MINUTES = 60;
+    private static final long LAST_DOUBLED_MINUTES = 64;
+
+    /// After each letter, the pause is this many times as long as the sending took.
+    private static final int PAUSES_PER_SENDING = 4;
+
+    private static final long SHORTEST_PAUSE_NANOS = 50_000_000L;
+
+    /// The pause after the endpoint could not be reached.
+    private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
+
+    private final BatchLetters letters;
+    private final Function<BatchLetter, HandoffConfig> way;
+    private final Consumer<BatchLetter> onTaken;
+    private final Semaphore sending;
+    private final long giveUpAfterNanos;
+    private final Clocks clocks;
+    private final Wakeup wakeup = new Wakeup();
+
+    /// When each letter is sent next, by the wall clock.
+    private final Map<BatchId, Long> dueNanos = new HashMap<>();
+
+    /// The letters that [#dueNanos] was made of.
+    private List<BatchLetter> known = List.of();
+
+    private long restUntilNanos;
+    private volatile boolean stopped;
+    private volatile @Nullable FlightResender current;
+
+    /// @param way says how the endpoint of a letter is reached
+    /// @param onTaken is told of each letter that the endpoint has taken
+    /// @param sending one permit, held while letters are sent, also by an operator's redrive
+    /// @param giveUpAfter since the first refusal; 0 sends nothing
+    public TimedRedrive(
+            BatchLetters letters,
+            Function<BatchLetter, HandoffConfig> way,
+            Consumer<BatchLetter> onTaken,
+            Semaphore sending,
+            Duration giveUpAfter,
+            Clocks clocks) {
+        this.letters = letters;
+        this.way = way;
+        this.onTaken = onTaken;
+        this.sending = sending;
+        this.clocks = clocks;
+        giveUpAfterNanos = giveUpAfter.toNanos();
+        restUntilNanos = clocks.monotonicNanos();
+    }
+
+    /// Ends the present sending, and lets no other begin. Thread-safe.
+    public void stop() {
+        stopped = true;
+        FlightResender delivery = current;
+        if (delivery != null) {
+            delivery.abort();
+        }
+        wakeup.wake();
+    }
+
+    @Override
+    public boolean step() {
+        if (stopped || clocks.monotonicNanos() - restUntilNanos < 0) {
+            return false;
+        }
+        BatchLetter next = firstDue(clocks.wallNanos());
+        if (next == null || !sending.tryAcquire()) {
+            return false;
+        }
+        long began = clocks.monotonicNanos();
+        long pause = SHORTEST_PAUSE_NANOS;
+        try {
+            send(next);
+        } catch (IOException e) {
+            LOG.fine(() -> "dead letter was not sent: batch=" + next.batch() + ": " + e.getMessage());
+            pause = AWAY_PAUSE_NANOS;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } finally {
+            current = null;
+            sending.release();
+        }
+        long now = clocks.monotonicNanos();
+        restUntilNanos = now + Math.max(pause, PAUSES_PER_SENDING * (now - began));
+        dueNanos.put(next.batch(), dueAfter(next, clocks.wallNanos()));
+        return true;
+    }
+
+    private void send(BatchLetter letter) throws IOException, InterruptedException {
+        try (FlightResender delivery = new FlightResender(way.apply(letter), clocks)) {
+            current = delivery;
+            if (stopped) {
+                return;
+            }
+            if (!Redrive.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
+                onTaken.accept(letter);
+                LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + delivery.endpoint());
+            }
+        }
+    }
+
+    /// The letter that should have been sent first; null if none is due.
+    private @Nullable BatchLetter firstDue(long wallNanos) {
+        learn(wallNanos);
+        BatchLetter first = null;
+        long firstNanos = wallNanos;
+        for (BatchLetter letter : known) {
+            long due = dueNanos.getOrDefault(letter.batch(), Long.MAX_VALUE);
+            if (due <= firstNanos) {
+                first = letter;
+                firstNanos = due;
+            }
+        }
+        return first;
+    }
+
+    private void learn(long wallNanos) {
+        List<BatchLetter> present = letters.all();
+        if (present == known) {
+            return;
+        }
+        known = present;
+        Map<BatchId, Long> before = Map.copyOf(dueNanos);
+        dueNanos.clear();
+        for (BatchLetter letter : present) {
+            Long due = before.get(letter.batch());
+            dueNanos.put(letter.batch(), due == null ? dueAfter(letter, wallNanos) : due);
+        }
+    }
+
+    /// When a letter is sent next, after a time of the wall clock; `Long.MAX_VALUE` if it waits for an operator.
+    private long dueAfter(BatchLetter letter, long wallNanos) {
+        long first = letter.at().getEpochSecond() * 1_000_000_000L + letter.at().getNano();
+        long due = first + nextAgeMinutes(Math.max(0, wallNanos - first) / MINUTE_NANOS) * MINUTE_NANOS;
+        return letter.stage().equals(BatchLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
+    }
+
+    /// The next age at which a letter is sent.
+    static long nextAgeMinutes(long ageMinutes) {
+        return ageMinutes < LAST_DOUBLED_MINUTES
+                ? Math.max(1, Long.highestOneBit(ageMinutes) * 2)
+                : (ageMinutes / HOUR_MINUTES + 1) * HOUR_MINUTES;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+}

@@ -1,0 +1,5 @@
+/// The wire to an Arrow Flight endpoint. Read [FlightWire] first.
+@NullMarked
+package io.openwit.follower.handoff.flight;
+
+import org.jspecify.annotations.NullMarked;

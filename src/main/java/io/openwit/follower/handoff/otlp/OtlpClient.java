@@ -1,0 +1,22 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/// Sends export requests to one backend. It never sends a request twice, and never follows a redirect. Owned by one
+/// thread.
+public interface OtlpClient extends AutoCloseable {
+
+    /// Compresses and sends a request, and does not wait for the network.
+    ///
+    /// @param tenant for the headers
+    /// @param request protobuf in an array, from position to limit; borrowed until this returns
+    /// @param onReply called exactly once, by any thread, within [OtlpEndpoint#timeout]. It must not block
+    void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply);
+
+    /// Ends the requests in flight.
+    @Override
+    void close();
+}

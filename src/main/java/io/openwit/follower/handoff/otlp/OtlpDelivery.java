@@ -1,0 +1,59 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.Delivery;
+import io.openwit.wal.Frame;
+
+/// A batch on its way to an OTLP backend. Owned by the handoff's thread.
+public final class OtlpDelivery extends Delivery {
+    /// Where a delivery is.
+    sealed interface State {}
+
+    /// The batch waits to be given to the sender.
+    record Postponed() implements State {}
+
+    record Sending(Parcel parcel) implements State {}
+
+    /// The rows that the backend has not taken wait for the dead letters, or are being written there.
+    record Leaving() implements State {}
+
+    /// @param isStored whether the backend has taken all rows that it was to get
+    record Done(boolean isStored) implements State {}
+
+    final TenantId tenant;
+    final Signal signal;
+
+    /// When the batch arrived, or the time of its oldest log record if that is earlier. Nanoseconds since 1970.
+    final long oldestNanos;
+
+    State state = new Postponed();
+
+    /// Whether the backend has refused rows, and their letter could not be kept.
+    boolean isRefused;
+
+    OtlpDelivery(Frame frame) {
+        super(frame);
+        tenant = frame.header().tenant();
+        signal = frame.header().signal();
+        oldestNanos = signal == Signal.LOGS ? Math.min(arrivalNanos, frame.header().minTime()) : arrivalNanos;
+    }
+
+    @Override
+    public boolean isDone() {
+        return state instanceof Done;
+    }
+
+    @Override
+    public boolean isStored() {
+        return state instanceof Done(boolean isStored) && isStored;
+    }
+
+    /// Changes the state, and ends the sending if there is one.
+    void leave(State next) {
+        if (state instanceof Sending(Parcel parcel)) {
+            parcel.withdraw();
+        }
+        state = next;
+    }
+}

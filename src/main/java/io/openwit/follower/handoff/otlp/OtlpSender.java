@@ -1,0 +1,421 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.otlp.RowGroup.Piece;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedCollection;
+import java.util.SequencedMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Sends the rows of batches to an OTLP backend until it has taken or refused each. A request holds rows of any number
+/// of batches, and a batch may need several requests.
+///
+/// | the [Reply] | then the rows of the request |
+/// |---|---|
+/// | `Taken` | are done, also with a `partial_success` |
+/// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
+/// | `Failed` and throttled | the same, in requests that the queue's [Throttle] may make smaller |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, but see [SetUpCheck] |
+///
+/// Times are those of the monotonic clock. Owned by one thread.
+final class OtlpSender implements AutoCloseable {
+    /// After this many refused rows in a row, the backend probably refuses all. One random row then decides for each
+    /// batch of a refused request, because halving it to the end takes two requests for each row.
+    static final int MAX_REFUSED_IN_A_ROW = 256;
+
+    private static final int MAX_IN_FLIGHT = 32;
+    private static final int REQUESTS_PER_STEP = 8;
+
+    /// All failing queues together have so many requests in flight, and send one in [#PROBE_NANOS].
+    private static final int MAX_PROBES = 8;
+
+    private static final long PROBE_NANOS = 50_000_000L;
+
+    /// A request is overdue after this part of its timeout.
+    private static final int OVERDUE_SHARE = 3;
+
+    /// Queues without rows that are remembered, for their pauses and their refusals.
+    private static final int MAX_IDLE_QUEUES = 1024;
+
+    /// [#close] waits so many times [#CLOSE_LOOK_MILLIS] for answers, which spares the backend their repeats.
+    private static final int CLOSE_LOOKS = 50;
+
+    private static final long CLOSE_LOOK_MILLIS = 100;
+
+    private final OtlpEndpoint endpoint;
+    private final OtlpClient client;
+    private final int maxRefusedInARow;
+    private final Observer observer;
+    private final RandomGenerator random;
+    private final Runnable news;
+    private final boolean separatesTenants;
+    private final RequestBuilder builder = new RequestBuilder();
+    private final RequestLimit limit;
+    private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
+
+    /// The queues with rows, in the order of their turns.
+    private final SequencedMap<RowQueue.Key, RowQueue> active = new LinkedHashMap<>();
+
+    private final SequencedMap<RowQueue.Key, RowQueue> idle = new LinkedHashMap<>();
+
+    /// The queues that the backend does not serve, the latest failure last.
+    private final SequencedMap<RowQueue.Key, Trouble> troubles = new LinkedHashMap<>();
+
+    /// The oldest first.
+    private final List<Request> inFlight = new ArrayList<>();
+
+    private long parcels;
+    private long inFlightBytes;
+    private int probes;
+    private long nextProbeNanos;
+    private long lastNanos;
+
+    /// Is told of each request, on the sender's thread.
+    interface Observer {
+        /// @return is told of the reply
+        Consumer<Reply> began(Signal signal, RowGroup rows, int bytes);
+    }
+
+    /// Why a queue stands still.
+    ///
+    /// @param batch the oldest one of the request that has failed
+    record Trouble(RowQueue.Key queue, BatchId batch, String why) {}
+
+    private record Request(
+            RowQueue queue, RowGroup rows, int bytes, boolean isProbe, long sentAtNanos, Consumer<Reply> observer) {}
+
+    /// @param toEmptyRequest the reply in the [SetUpCheck] that `reply` has caused; null before that
+    private record Ended(Request request, Reply reply, @Nullable Reply toEmptyRequest) {}
+
+    /// @param client owned by this from now on
+    /// @param maxRefusedInARow as [#MAX_REFUSED_IN_A_ROW]
+    /// @param news called by the client's threads when a request has ended
+    OtlpSender(
+            OtlpEndpoint endpoint,
+            OtlpClient client,
+            int maxRefusedInARow,
+            Observer observer,
+            RandomGenerator random,
+            Runnable news,
+            long now) {
+        this.endpoint = endpoint;
+        this.client = client;
+        this.maxRefusedInARow = maxRefusedInARow;
+        this.observer = observer;
+        this.random = random;
+        this.news = news;
+        separatesTenants = endpoint.separatesTenants();
+        limit = new RequestLimit(endpoint.maxRequestBytes(), now);
+        nextProbeNanos = now;
+        lastNanos = now;
+    }
+
+    /// Adds a batch behind all others.
+    Parcel add(OwedBatch batch, long now) {
+        RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant() : TenantId.DEFAULT, batch.signal());
+        RowQueue queue = active.computeIfAbsent(
+                key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new RowQueue(key, now)));
+        Parcel parcel = new Parcel(batch, parcels++);
+        queue.fresh.addLast(parcel);
+        return parcel;
+    }
+
+    // --- requests
+
+    /// Sends some requests, one for each queue in turn.
+    ///
+    /// @return whether any rows were looked at
+    /// @throws IOException a batch cannot be read; the call may be repeated
+    boolean send(long now) throws IOException {
+        retireIdleQueues();
+        for (int i = 0; i < REQUESTS_PER_STEP; i++) {
+            RowQueue queue = firstDue(now);
+            if (queue == null) {
+                return i > 0;
+            }
+            active.putLast(queue.key, queue);
+            send(queue, now);
+        }
+        return true;
+    }
+
+    private void retireIdleQueues() {
+        for (Iterator<RowQueue> queues = active.values().iterator(); queues.hasNext();) {
+            RowQueue queue = queues.next();
+            if (queue.isIdle()) {
+                queues.remove();
+                troubles.remove(queue.key);
+                idle.put(queue.key, queue);
+            }
+        }
+        while (idle.size() > MAX_IDLE_QUEUES) {
+            idle.pollFirstEntry();
+        }
+    }
+
+    private @Nullable RowQueue firstDue(long now) {
+        for (RowQueue queue : active.values()) {
+            if (nanosUntilDue(queue, now) == 0) {
+                return queue;
+            }
+        }
+        return null;
+    }
+
+    /// A queue that has a request in flight leaves room for one of another queue, because its own may hang.
+    private boolean hasRoomFor(RowQueue queue) {
+        int requests = queue.hasRequests() ? 2 : 1;
+        return inFlight.isEmpty()
+                || inFlight.size() + requests <= MAX_IN_FLIGHT
+                        && inFlightBytes + (long) requests * endpoint.maxRequestBytes() <= endpoint.maxInFlightBytes();
+    }
+
+    private long nanosUntilDue(RowQueue queue, long now) {
+        if (!hasRoomFor(queue)) {
+            return Long.MAX_VALUE;
+        }
+        if (!queue.isFailing()) {
+            return queue.nanosUntilDue(now);
+        }
+        return probes >= MAX_PROBES ? Long.MAX_VALUE : Math.max(queue.nanosUntilDue(now), nextProbeNanos - now);
+    }
+
+    private void send(RowQueue queue, long now) throws IOException {
+        boolean isProbe = queue.isFailing();
+        RowGroup rows = builder.fill(queue,
+                Math.min(limit.bytes(now), isProbe ? RequestLimit.FAILING_BYTES : Integer.MAX_VALUE));
+        if (rows == null) {
+            return;
+        }
+        ByteBuffer body = builder.request();
+        int bytes = body.remaining();
+        Optional<Reply> known = rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
+        if (known.isPresent()) {
+            act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
+            return;
+        }
+        rows.pieces().forEach(piece -> piece.parcel().batch.sending(piece.rows()));
+        Consumer<Reply> told = observer.began(queue.key.signal(), rows, bytes);
+        Request request = new Request(queue, rows, bytes, isProbe, now, told);
+        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().batch.isOld()));
+        inFlight.add(request);
+        inFlightBytes += bytes;
+        if (isProbe) {
+            probes++;
+            nextProbeNanos = now + PROBE_NANOS;
+        }
+        transmit(queue, body, reply -> new Ended(request, reply, null));
+    }
+
+    private void transmit(RowQueue queue, ByteBuffer body, Function<Reply, Ended> end) {
+        client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
+            ended.add(end.apply(reply));
+            news.run();
+        });
+    }
+
+    // --- replies
+
+    /// Acts on the replies that have come.
+    ///
+    /// @return whether there were any
+    boolean hear(long now) {
+        lastNanos = now;
+        boolean heard = false;
+        for (Ended next = ended.poll(); next != null; next = ended.poll()) {
+            heard = true;
+            hear(next, now);
+        }
+        noteOverdue(now);
+        return heard;
+    }
+
+    /// A backend that hangs stands still long before the first timeout.
+    private void noteOverdue(long now) {
+        Duration overdue = endpoint.timeout().dividedBy(OVERDUE_SHARE);
+        for (Request request : inFlight) {
+            if (now - request.sentAtNanos > overdue.toNanos() && !troubles.containsKey(request.queue.key)) {
+                noteTrouble(request, "no answer within " + overdue.toMillis() + " ms so far; check the backend");
+            }
+        }
+    }
+
+    private void noteTrouble(Request request, String why) {
+        RowQueue.Key queue = request.queue.key;
+        troubles.putLast(queue, new Trouble(queue, request.rows.first().batch.id(), why));
+    }
+
+    /// A request whose only row is refused stays in flight during the check of the set-up.
+    private void hear(Ended end, long now) {
+        RowQueue queue = end.request.queue;
+        if (!(end.reply instanceof Reply.Invalid refusal) || end.request.rows.rows() > 1) {
+            finish(end.request, end.reply, now);
+        } else if (end.toEmptyRequest != null) {
+            finish(end.request, queue.setUp.judge(refusal, end.toEmptyRequest, now), now);
+        } else if (queue.setUp.isDue(refusal, now)) {
+            transmit(queue, SetUpCheck.emptyRequest(), reply -> new Ended(end.request, refusal, reply));
+        } else {
+            finish(end.request, refusal, now);
+        }
+    }
+
+    private void finish(Request request, Reply reply, long now) {
+        request.queue.requestEnded();
+        inFlight.removeIf(each -> each == request);
+        inFlightBytes -= request.bytes;
+        probes -= request.isProbe ? 1 : 0;
+        request.observer.accept(reply);
+        boolean isUnanswered = reply instanceof Reply.Failed failed && failed.isUnanswered();
+        if (isUnanswered || (reply instanceof Reply.Invalid && request.rows.rows() > 1)) {
+            request.rows.pieces().forEach(piece -> piece.parcel().mayHaveArrived = true);
+        }
+        if (!isUnanswered) {
+            boolean isTaken = reply instanceof Reply.Taken;
+            request.rows.livePieces().forEach(piece -> piece.parcel().batch.answered(piece.rows(), isTaken));
+        }
+        act(request, reply, now);
+    }
+
+    private void act(Request request, Reply reply, long now) {
+        boolean isOneRow = request.rows.rows() == 1;
+        switch (reply) {
+            case Reply.Taken _ -> taken(request, now);
+            case Reply.Failed failure -> failed(request, failure, now);
+            case Reply.Invalid(String why) -> refused(request, why, now);
+            case Reply.TooLarge large when isOneRow -> {
+                request.rows.first().rowIsTooLarge(request.bytes, large);
+                refused(request, large.why(), now);
+            }
+            case Reply.TooLarge _ -> {
+                limit.refused(request.bytes, now);
+                request.queue.retries.addAll(request.rows.halves());
+            }
+        }
+    }
+
+    private void taken(Request request, long now) {
+        RowQueue queue = request.queue;
+        queue.refusedInARow = 0;
+        queue.throttle.taken(request.rows.rows());
+        queue.retries.addAll(request.rows.represented());
+        recovered(queue, now);
+        request.rows.livePieces().forEach(piece -> piece.parcel().taken(piece.rows()));
+    }
+
+    private void recovered(RowQueue queue, long now) {
+        if (!queue.isPausing(now)) {
+            nextProbeNanos = queue.isFailing() ? now : nextProbeNanos;
+            queue.recovered();
+            troubles.remove(queue.key);
+        }
+    }
+
+    private void failed(Request request, Reply.Failed reply, long now) {
+        RowQueue queue = request.queue;
+        RowGroup rows = request.rows;
+        queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
+        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestLimit.FAILING_BYTES && rows.rows() > 1) {
+            queue.retries.addAll(rows.halves());
+        } else {
+            queue.putBack(rows);
+        }
+        if (queue.isStalled(request.sentAtNanos)) {
+            long seconds = reply.delay().orElse(Duration.ZERO).toSeconds();
+            noteTrouble(request, reply.why() + (seconds > 0 ? "; the queue pauses for " + seconds + " s" : ""));
+        }
+    }
+
+    private void refused(Request request, String why, long now) {
+        RowQueue queue = request.queue;
+        RowGroup rows = request.rows;
+        recovered(queue, now);
+        if (rows.rows() == 1) {
+            queue.refusedInARow = Math.min(maxRefusedInARow, queue.refusedInARow + 1);
+            refuse(rows, why);
+            rows.represented().forEach(others -> refuse(others, why));
+        } else if (queue.refusedInARow >= maxRefusedInARow) {
+            queue.retries.addAll(rows.pieces().size() > 1
+                    ? rows.halvesByBatch()
+                    : List.of(rows.sample(random.nextInt(rows.rows()))));
+        } else {
+            queue.retries.addAll(rows.halves());
+        }
+    }
+
+    private static void refuse(RowGroup rows, String why) {
+        for (Piece piece : rows.livePieces()) {
+            piece.parcel().refused(piece.rows(), why);
+        }
+    }
+
+    // --- state
+
+    /// Whether [#hear] has something to do.
+    boolean hasNews() {
+        return !ended.isEmpty();
+    }
+
+    /// When [#send] has work if no reply comes; `Long.MAX_VALUE` if it has none then.
+    long nanosUntilDue(long now) {
+        long wait = Long.MAX_VALUE;
+        for (RowQueue queue : active.values()) {
+            wait = Math.min(wait, nanosUntilDue(queue, now));
+        }
+        return wait;
+    }
+
+    /// The oldest batch with rows that wait, of each queue.
+    Stream<OwedBatch> waiting() {
+        return active.values().stream().map(RowQueue::oldest).filter(Objects::nonNull).map(parcel -> parcel.batch);
+    }
+
+    /// Whether rows wait that can leave as soon as there is room.
+    boolean isBusy() {
+        return active.values().stream().anyMatch(queue -> !queue.isFailing() && queue.oldest() != null);
+    }
+
+    /// The queues that stand still, the latest failure last.
+    SequencedCollection<Trouble> troubles() {
+        return troubles.sequencedValues();
+    }
+
+    long inFlightBytes() {
+        return inFlightBytes;
+    }
+
+    /// Waits a few seconds for the replies that are missing, and then ends their requests.
+    @Override
+    public void close() {
+        try {
+            for (int looks = 0; !inFlight.isEmpty() && looks < CLOSE_LOOKS;) {
+                Ended next = ended.poll(CLOSE_LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                if (next == null) {
+                    looks++;
+                } else {
+                    hear(next, lastNanos);
+                }
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        client.close();
+        builder.close();
+    }
+}

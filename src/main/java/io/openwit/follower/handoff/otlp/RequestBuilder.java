@@ -1,0 +1,149 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.otlp.RowGroup.Piece;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Fills the next request with the oldest rows of a [RowQueue]. Owned by the sender's thread.
+final class RequestBuilder implements AutoCloseable {
+    /// Batches that are opened for one request. It limits a step if the selection leaves out most rows.
+    private static final int MAX_BATCHES = 1024;
+
+    private final RequestWriter writer = new RequestWriter();
+
+    /// The batch that was opened last. The search for refused rows sends the same batch many times.
+    private @Nullable Opened opened;
+
+    private record Opened(Parcel parcel, SealedRows rows) {}
+
+    /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
+    /// were, whatever `maxBytes` says, unless the queue's [Throttle] allows fewer.
+    ///
+    /// @return null if the batches that were looked at have no rows to send
+    /// @throws IOException a batch cannot be read; the queue still has all rows
+    @Nullable
+    RowGroup fill(RowQueue queue, int maxBytes) throws IOException {
+        writer.begin();
+        queue.cutOldestRetry();
+        if (!queue.retries.isEmpty()) {
+            return fillAgain(queue);
+        }
+        RowGroup rows = fillFresh(queue, maxBytes);
+        if (rows == null || rows.rows() <= queue.throttle.maxRows()) {
+            return rows;
+        }
+        queue.retries.add(rows);
+        return fill(queue, maxBytes);
+    }
+
+    /// Valid until the next [#fill].
+    ByteBuffer request() {
+        return writer.request();
+    }
+
+    private @Nullable RowGroup fillAgain(RowQueue queue) throws IOException {
+        RowGroup group = queue.retries.getFirst();
+        for (Piece piece : group.livePieces()) {
+            SealedRows rows = open(piece.parcel());
+            if (rows != null) {
+                append(piece.parcel(), rows, piece.rows(), Integer.MAX_VALUE);
+            }
+        }
+        queue.retries.removeFirst();
+        List<Piece> written = group.livePieces();
+        if (written.isEmpty()) {
+            queue.retries.addAll(group.represented());
+            return null;
+        }
+        return new RowGroup(written, group.represented());
+    }
+
+    private @Nullable RowGroup fillFresh(RowQueue queue, int maxBytes) throws IOException {
+        List<Piece> pieces = new ArrayList<>();
+        try {
+            for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
+                if (!appendUnsent(queue.fresh.getFirst(), maxBytes, pieces)) {
+                    break;
+                }
+                queue.fresh.removeFirst();
+            }
+        } catch (IOException e) {
+            if (!pieces.isEmpty()) {
+                queue.retries.add(new RowGroup(pieces));
+            }
+            throw e;
+        }
+        return pieces.isEmpty() ? null : new RowGroup(pieces);
+    }
+
+    /// @return whether the batch has no unsent rows left
+    private boolean appendUnsent(Parcel parcel, int maxBytes, List<Piece> pieces) throws IOException {
+        SealedRows rows = parcel.isWithdrawn() ? null : open(parcel);
+        if (rows == null) {
+            return true;
+        }
+        BitSet unsent = parcel.unsent(rows);
+        int end = unsent.isEmpty() ? 0 : append(parcel, rows, unsent, maxBytes);
+        int bytes = writer.request().remaining();
+        boolean isOversize = end > 0 && bytes > maxBytes;
+        if (isOversize && parcel.wasOversize) {
+            // The rows probably share a resource that exceeds the limit, and each request would repeat it for one row.
+            writer.begin();
+            end = append(parcel, rows, unsent, bytes + maxBytes / 2);
+        }
+        if (end > 0) {
+            parcel.wasOversize = isOversize;
+            pieces.add(new Piece(parcel, unsent.get(0, end)));
+            unsent.clear(0, end);
+        }
+        return unsent.isEmpty() || parcel.isWithdrawn();
+    }
+
+    /// @return null if the rows are lost or damaged; the batch is withdrawn then
+    private @Nullable SealedRows open(Parcel parcel) throws IOException {
+        Opened last = opened;
+        if (last != null && last.parcel.equals(parcel)) {
+            return last.rows;
+        }
+        opened = null;
+        ByteBuffer sealed = parcel.batch.sealed();
+        if (sealed == null) {
+            parcel.withdraw();
+            return null;
+        }
+        try {
+            SealedRows rows = writer.open(parcel.batch.signal(), sealed);
+            opened = new Opened(parcel, rows);
+            return rows;
+        } catch (MalformedBatchException e) {
+            giveUp(parcel, e);
+            return null;
+        }
+    }
+
+    /// @return as [RequestWriter#append]; 0 if the rows are damaged, and the batch is withdrawn then
+    private int append(Parcel parcel, SealedRows rows, BitSet wanted, int maxBytes) {
+        try {
+            return writer.append(rows, wanted, maxBytes);
+        } catch (MalformedBatchException e) {
+            giveUp(parcel, e);
+            return 0;
+        }
+    }
+
+    private static void giveUp(Parcel parcel, MalformedBatchException cause) {
+        parcel.withdraw();
+        parcel.batch.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
+    }
+
+    @Override
+    public void close() {
+        writer.close();
+    }
+}

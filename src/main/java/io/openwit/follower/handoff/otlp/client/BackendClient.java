@@ -1,0 +1,57 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.otlp.OtlpClient;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.Reply;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Gives a request its headers, compresses it, and passes it to the [Transport] of its protocol. Owned by one thread.
+final class BackendClient implements OtlpClient {
+
+    private final Supplier<OtlpEndpoint> current;
+    private final RequestCompressor compressor;
+    private final Transport transport;
+    private boolean isClosed;
+
+    /// @param transport owned by this
+    BackendClient(Supplier<OtlpEndpoint> current, Transport transport) {
+        this.current = current;
+        this.transport = transport;
+        OtlpEndpoint endpoint = current.get();
+        compressor = new RequestCompressor(endpoint.compression(), endpoint.maxRequestBytes());
+    }
+
+    @Override
+    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+        if (isClosed) {
+            onReply.accept(Replies.closed(false));
+            return;
+        }
+        OtlpEndpoint endpoint = current.get();
+        ExportHeaders headers = new ExportHeaders(endpoint);
+        Map<String, String> values;
+        try {
+            values = headers.of(tenant);
+        } catch (ExportHeaders.UnusableException e) {
+            onReply.accept(new Reply.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
+            return;
+        }
+        Replies replies = new Replies(endpoint, new HiddenValues(headers.secretsIn(values)));
+        transport.send(signal, values, compressor.compress(request), replies, onReply);
+    }
+
+    @Override
+    public void close() {
+        if (!isClosed) {
+            isClosed = true;
+            transport.close();
+            compressor.close();
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.openwit.follower.handoff.otlp.Reply;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Reads the body with which an OTLP backend confirms a request, in protobuf or JSON.
+///
+/// The body must be whole. The response and its `partial_success` must each be empty or have a field of OTLP. Other
+/// fields beside such a field are ignored, as OTLP demands, except for a JSON member that reports an error.
+final class ExportResponse {
+
+    /// Field numbers that the export responses of all signals share.
+    private static final int PARTIAL_SUCCESS = 1;
+
+    private static final int REJECTED = 1;
+    private static final int ERROR_MESSAGE = 2;
+
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final Reply.Taken ALL_ROWS = new Reply.Taken(0, "");
+
+    private ExportResponse() {}
+
+    /// Empty if the body is not an export response. The message is as the backend has sent it.
+    static Optional<Reply.Taken> read(ByteString body) {
+        if (body.size() >= AnswerBody.MAX_BYTES) {
+            return Optional.empty();
+        }
+        // The content type does not decide, because backends label their answers wrongly.
+        return body.toStringUtf8().isBlank() ? Optional.of(ALL_ROWS) : ofProtobuf(body).or(() -> ofJson(body));
+    }
+
+    private static Optional<Reply.Taken> ofProtobuf(ByteString body) {
+        try {
+            List<ByteString> parts = UnknownFieldSet.parseFrom(body).getField(PARTIAL_SUCCESS).getLengthDelimitedList();
+            UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
+            List<Long> counts = partial.getField(REJECTED).getVarintList();
+            List<ByteString> messages = partial.getField(ERROR_MESSAGE).getLengthDelimitedList();
+            long rejected = counts.isEmpty() ? 0 : counts.getLast();
+            boolean isForeign = parts.isEmpty() || (counts.isEmpty() && messages.isEmpty() && !partial.isEmpty());
+            return isForeign || rejected < 0
+                    ? Optional.empty()
+                    : Optional.of(
+                            new Reply.Taken(rejected, messages.isEmpty() ? "" : messages.getLast().toStringUtf8()));
+        } catch (IOException notProtobuf) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<Reply.Taken> ofJson(ByteString body) {
+        try (JsonParser json = JSON.createParser(body.newInput())) {
+            boolean isSound = json.nextToken() == JsonToken.START_OBJECT;
+            boolean isEmpty = true;
+            Optional<Reply.Taken> partial = Optional.empty();
+            for (; isSound && json.nextToken() == JsonToken.FIELD_NAME; json.skipChildren()) {
+                isEmpty = false;
+                switch (enterMember(json)) {
+                    case "partialsuccess" -> partial = partialSuccess(json);
+                    case "error", "errors" -> isSound = json.getText().matches("null|false|");
+                    default -> {
+                    }
+                }
+            }
+            return !isSound || json.nextToken() != null ? Optional.empty() : isEmpty ? Optional.of(ALL_ROWS) : partial;
+        } catch (IOException | NumberFormatException notJson) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<Reply.Taken> partialSuccess(JsonParser json) throws IOException {
+        if (!json.isExpectedStartObjectToken()) {
+            return json.hasToken(JsonToken.VALUE_NULL) ? Optional.of(ALL_ROWS) : Optional.empty();
+        }
+        long rejected = 0;
+        String message = "";
+        int members = 0;
+        int foreign = 0;
+        for (; json.nextToken() == JsonToken.FIELD_NAME; json.skipChildren()) {
+            members++;
+            switch (enterMember(json)) {
+                case "rejectedlogrecords", "rejectedspans", "rejecteddatapoints" ->
+                    rejected += json.hasToken(JsonToken.VALUE_NULL) ? 0 : Long.parseUnsignedLong(json.getText());
+                case "errormessage" -> message = json.getValueAsString("");
+                default -> foreign++;
+            }
+        }
+        return foreign > 0 && foreign == members ? Optional.empty() : Optional.of(new Reply.Taken(rejected, message));
+    }
+
+    /// Moves from a member's name to its value, and returns the name in lower case without underscores.
+    private static String enterMember(JsonParser json) throws IOException {
+        String name = json.currentName().replace("_", "").toLowerCase(Locale.ROOT);
+        json.nextToken();
+        return name;
+    }
+}

@@ -1,0 +1,199 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.handoff.otlp.Reply;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// One call of OTLP/gRPC. gRPC reports its own failures with the same codes as a backend, so this class also watches
+/// what crosses the connection. gRPC's threads call it, one at a time.
+final class GrpcCall extends ClientCall.Listener<ByteString> {
+
+    private static final Metadata.Key<byte[]> DETAILS =
+            Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    private static final Metadata.Key<String> RETRY_AFTER =
+            Metadata.Key.of("retry-after", Metadata.ASCII_STRING_MARSHALLER);
+
+    /// How gRPC describes an answer that is HTTP but not gRPC. Source: grpc-java, `Http2ClientStreamTransportState`.
+    private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d{3})");
+
+    private final Replies replies;
+    private final BooleanSupplier isClosed;
+    private final End onEnd;
+    private ByteString response = ByteString.EMPTY;
+
+    /// Whether the call has begun on a connection.
+    private volatile boolean hasLeft;
+
+    /// The trailers that the backend has sent. gRPC makes up others for its own failures.
+    private volatile @Nullable Metadata backendTrailers;
+
+    interface End {
+        /// Takes the reply.
+        ///
+        /// @param isAnswered false if the connection may be dead
+        void accept(Reply reply, boolean isAnswered);
+    }
+
+    /// @param isClosed whether the client is being closed
+    /// @param onEnd called exactly once
+    GrpcCall(Replies replies, BooleanSupplier isClosed, End onEnd) {
+        this.replies = replies;
+        this.isClosed = isClosed;
+        this.onEnd = onEnd;
+    }
+
+    /// @param body compressed as the options say; borrowed until this returns
+    void start(Channel channel, Signal signal, CallOptions options, Metadata headers, ByteBuffer body) {
+        MethodDescriptor<InputStream, ByteString> method = MethodDescriptor.newBuilder(new Request(), new Response())
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(GrpcMethod.export(signal).fullName())
+                .build();
+        ClientCall<InputStream, ByteString> call =
+                channel.newCall(method, options.withStreamTracerFactory(new Watch()));
+        LentBytes message = new LentBytes(body);
+        call.start(this, headers);
+        call.request(1);
+        call.sendMessage(message);
+        message.endLoan();
+        call.halfClose();
+    }
+
+    @Override
+    public void onMessage(ByteString message) {
+        response = message;
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // gRPC passes the backend's trailers on as the same object
+    public void onClose(Status status, Metadata trailers) {
+        if (trailers == backendTrailers) {
+            ByteString body = status.isOk() ? response : details(trailers);
+            onEnd.accept(
+                    replies.ofGrpc(status, new AnswerBody(AnswerBody.PROTOBUF, body)),
+                    status.getCode() != Status.Code.DEADLINE_EXCEEDED);
+        } else {
+            onEnd.accept(withoutTrailers(status, trailers), false);
+        }
+    }
+
+    private Reply withoutTrailers(Status status, Metadata received) {
+        String words = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+        Matcher http = HTTP_STATUS.matcher(words);
+        if (http.lookingAt()) {
+            Optional<Duration> delay = Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(Delays::ofSeconds);
+            int code = Integer.parseInt(http.group(1));
+            return code == 403
+                    ? replies.ofForbiddingPage("the answer is not gRPC", delay)
+                    : replies.ofBareStatus(code, "the answer is not gRPC", delay);
+        }
+        if (isClosed.getAsBoolean()) {
+            return Replies.closed(hasLeft);
+        }
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            return replies.timedOut(hasLeft);
+        }
+        // gRPC may go on with a hex dump of what it has read, or with the headers.
+        return replies.broken(words.lines().findFirst().orElse(""), status.getCause(), hasLeft);
+    }
+
+    private static ByteString details(Metadata trailers) {
+        try {
+            byte[] details = trailers.get(DETAILS);
+            return details == null ? ByteString.EMPTY : ByteString.copyFrom(details);
+        } catch (IllegalArgumentException notBase64) {
+            return ByteString.EMPTY;
+        }
+    }
+
+    private final class Watch extends ClientStreamTracer.Factory {
+        @Override
+        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            return new ClientStreamTracer() {
+                @Override
+                public void outboundHeaders() {
+                    hasLeft = true;
+                }
+
+                @Override
+                public void inboundTrailers(Metadata trailers) {
+                    backendTrailers = trailers;
+                }
+            };
+        }
+    }
+
+    /// The bytes of a request. gRPC reads them at once if it has a connection, and otherwise later on another thread.
+    private static final class LentBytes extends ByteArrayInputStream implements Drainable, KnownLength {
+        LentBytes(ByteBuffer bytes) {
+            super(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+        }
+
+        /// Copies what gRPC has not read yet.
+        synchronized void endLoan() {
+            buf = Arrays.copyOfRange(buf, pos, count);
+            count = buf.length;
+            pos = 0;
+        }
+
+        @Override
+        public synchronized int drainTo(OutputStream target) throws IOException {
+            int bytes = count - pos;
+            target.write(buf, pos, bytes);
+            pos = count;
+            return bytes;
+        }
+    }
+
+    private static final class Request implements MethodDescriptor.Marshaller<InputStream> {
+        @Override
+        public InputStream stream(InputStream message) {
+            return message;
+        }
+
+        @Override
+        public InputStream parse(InputStream message) {
+            return message;
+        }
+    }
+
+    private static final class Response implements MethodDescriptor.Marshaller<ByteString> {
+        @Override
+        public InputStream stream(ByteString message) {
+            return message.newInput();
+        }
+
+        /// Reads only the beginning of a long response, as over HTTP.
+        @Override
+        public ByteString parse(InputStream message) {
+            try {
+                return ByteString.copyFrom(message.readNBytes(AnswerBody.MAX_BYTES));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}

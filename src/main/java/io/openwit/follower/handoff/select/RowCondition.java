@@ -1,0 +1,34 @@
+package io.openwit.follower.handoff.select;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.util.BitSet;
+import java.util.function.IntPredicate;
+
+/// One key of `select`. Its verdict depends on the row alone, so every node and every retry comes to the same one.
+/// Immutable.
+public sealed interface RowCondition permits MinSeverity, ServiceNames, ExcludedValues, TraceSample {
+
+    /// The name of the key below `select`.
+    String key();
+
+    boolean appliesTo(Signal signal);
+
+    /// Tells whether a row meets the condition. The result creates no object for a row, and belongs to one thread.
+    ///
+    /// @param rows of a signal to which the condition applies
+    IntPredicate isMetIn(SealedRows rows);
+
+    /// Clears the bits of the rows that fail the condition, if it applies to their signal.
+    default void narrow(SealedRows rows, BitSet wanted) {
+        if (!appliesTo(rows.signal()) || wanted.isEmpty()) {
+            return;
+        }
+        IntPredicate isMet = isMetIn(rows);
+        for (int row = wanted.nextSetBit(0); row >= 0; row = wanted.nextSetBit(row + 1)) {
+            if (!isMet.test(row)) {
+                wanted.clear(row);
+            }
+        }
+    }
+}

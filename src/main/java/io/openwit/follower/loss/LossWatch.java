@@ -1,0 +1,268 @@
+package io.openwit.follower.loss;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.metastore.BatchHistory;
+import io.openwit.follower.metastore.BatchHistory.Cursor;
+import io.openwit.follower.metastore.BatchHistory.Logs;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Compares the batches that Postgres lists for this node with those that storage has, and raises an alarm for the
+/// difference.
+///
+/// A disk can be replaced only while its process is down. So the watch searches when this node has started, and when
+/// the storage behind an endpoint has. It searches once more when the endpoint has caught up, because until then a
+/// missing batch may be on its way. While an alarm stands, it recounts the batches of that loss. At all other times it
+/// only asks each endpoint for the name of its start.
+///
+/// Nothing in the node waits for the watch. Owned by the thread that steps it, except for [#stop].
+public final class LossWatch implements Stepper {
+    static final long ROUND_NANOS = 2_000_000_000L;
+
+    private static final Logger LOG = Logger.getLogger(LossWatch.class.getName());
+
+    /// The checkpoints are written this often. An outdated one only makes a search longer.
+    private static final long SAVE_NANOS = 60_000_000_000L;
+
+    /// The pause before a recount is this many times the duration of the last scan.
+    private static final int RECOUNT_PAUSES = 5;
+
+    private final WatchedNode node;
+    private final BatchHistory history;
+    private final Clocks clocks;
+    private final LossLedger ledger;
+    private final LossAlarms alarms;
+    private final List<EndpointProbe> probes;
+    private final Wakeup pause = new Wakeup();
+
+    /// The endpoints at the time of the last search, by follower; empty before the first one of this start.
+    private Map<String, Sighting> searched = Map.of();
+
+    private @Nullable LossScan scan;
+    private long scanBeganNanos;
+    private long nextStepNanos;
+    private long nextRecountNanos;
+    private long nextSaveNanos;
+    private boolean hasFollowedRenames;
+    private boolean isFailing;
+    private volatile boolean isStopped;
+
+    /// Raises the alarms that stood when the node stopped. Call this before the handoff starts.
+    ///
+    /// @throws IOException the directory `losses` cannot be read
+    public LossWatch(WatchedNode node, BatchHistory history, Disk disk, Clocks clocks, Alarms alarms)
+            throws IOException {
+        this.node = node;
+        this.history = history;
+        this.clocks = clocks;
+        Path directory = node.directory().resolve("losses");
+        ledger = LossLedger.read(disk, directory.resolve("ledger"));
+        this.alarms = new LossAlarms(
+                disk, directory, alarms,
+                subject -> subject.equals(Loss.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
+        probes = node.endpoints().stream().map(endpoint -> new EndpointProbe(endpoint, node.walEnd())).toList();
+        ledger.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
+        ledger.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
+        for (WatchedEndpoint endpoint : node.endpoints()) {
+            Checkpoint first = new Checkpoint(node.start().epoch(), endpoint.acknowledged().getAsLong(), Instant.EPOCH);
+            ledger.checkpoints.putIfAbsent(endpoint.follower(), first);
+        }
+        node.start().lostArchive().ifPresent(held -> {
+            ledger.lostArchive = Optional.of(held);
+            LOG.warning("the node starts with an empty disk; storage has the only copy of what its earlier archive"
+                    + " held, unless the earlier disk was kept: " + held);
+        });
+        nextStepNanos = clocks.monotonicNanos();
+        nextRecountNanos = nextStepNanos;
+        nextSaveNanos = nextStepNanos;
+    }
+
+    @Override
+    public boolean step() {
+        long now = clocks.monotonicNanos();
+        if (now - nextStepNanos < 0) {
+            return false;
+        }
+        nextStepNanos = now + ROUND_NANOS;
+        try {
+            if (!isStopped) {
+                work(now);
+            }
+        } catch (IOException e) {
+            scan = null;
+            nextStepNanos = clocks.monotonicNanos() + ROUND_NANOS;
+            LOG.log(isFailing || isStopped ? Level.FINE : Level.INFO,
+                    "the search for lost rows is tried again later: reason={0}", e.getMessage());
+            isFailing = true;
+        }
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        pause.await(Math.clamp(nextStepNanos - clocks.monotonicNanos(), 0, maxNanos));
+    }
+
+    /// Makes later steps do nothing, so that none waits for Postgres while the node stops. Thread-safe.
+    public void stop() {
+        isStopped = true;
+    }
+
+    private void work(long now) throws IOException {
+        noteAccepted();
+        if (!hasFollowedRenames) {
+            followRenames();
+            hasFollowedRenames = true;
+        }
+        ledger.noteRefused(node.letters().get());
+        if (scan == null) {
+            scan = nextScan(now).orElse(null);
+            scanBeganNanos = clocks.monotonicNanos();
+        }
+        if (scan != null) {
+            advance(scan);
+        }
+        if (now - nextSaveNanos >= 0) {
+            nextSaveNanos = now + SAVE_NANOS;
+            ledger.save();
+        }
+    }
+
+    private void noteAccepted() throws IOException {
+        alarms.clearDeleted();
+        for (Loss loss : List.copyOf(ledger.open.values())) {
+            if (!alarms.hasNote(loss.subject())) {
+                LOG.info("the operator has accepted a loss: subject=" + loss.subject() + " from=" + loss.from() + " to="
+                        + loss.to());
+                ledger.accept(loss);
+                scan = null; // its counts include the accepted batches
+                ledger.save();
+            }
+        }
+    }
+
+    /// Moves the losses of an endpoint to its present name, because no scan counts those of a former name.
+    private void followRenames() throws IOException {
+        List<String> present = node.endpoints().stream().map(WatchedEndpoint::follower).toList();
+        for (WatchedEndpoint endpoint : node.endpoints()) {
+            for (String former : ledger.followersAt(endpoint.to())) {
+                if (!present.contains(former)) {
+                    // In this order, because an open loss without a note counts as accepted after a crash.
+                    alarms.copy(former, endpoint.follower());
+                    ledger.rename(former, endpoint.follower());
+                    ledger.save();
+                    alarms.clear(former);
+                }
+            }
+        }
+    }
+
+    private Optional<LossScan> nextScan(long now) throws IOException {
+        Map<String, Sighting> sightings = new LinkedHashMap<>();
+        boolean isSearch = searched.isEmpty();
+        for (EndpointProbe probe : probes) {
+            Sighting sighting = probe.look(now);
+            String follower = sighting.endpoint().follower();
+            sightings.put(follower, sighting);
+            Sighting before = searched.get(follower);
+            boolean isCovered = before != null && sighting.isCoveredBy(before);
+            isSearch |= sighting.answers() && !isCovered;
+            if (probe.isForeign() || isCovered && sighting.isConclusive()) {
+                ledger.checkpoints.computeIfPresent(follower,
+                        (_, last) -> new Checkpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
+            }
+        }
+        boolean isRecount = !ledger.open.isEmpty() && now - nextRecountNanos >= 0;
+        long needed = probes.stream().mapToLong(EndpointProbe::walEndAtLastStart).max().orElse(0);
+        if (isSearch ? node.inPostgres().getAsLong() < needed : !isRecount) {
+            return Optional.empty();
+        }
+        Optional<Logs> logs = history.logs();
+        if (logs.isEmpty()) {
+            return Optional.empty();
+        }
+        if (logs.get().current() == node.start().epoch()) {
+            ledger.keptEnd = node.start().keptEnd();
+            ledger.lostArchive = node.start().lostArchive();
+        }
+        return Optional.of(new LossScan(isSearch, logs.get(), node, sightings, ledger));
+    }
+
+    /// Takes one page, and then pauses as long as that took, to leave Postgres to its other work.
+    private void advance(LossScan current) throws IOException {
+        long began = clocks.monotonicNanos();
+        Optional<Cursor> cursor = current.cursor();
+        if (cursor.isPresent()) {
+            current.take(history.before(cursor.get()), new HashSet<>(node.letters().get()));
+        }
+        long now = clocks.monotonicNanos();
+        LossTexts texts = new LossTexts(node, ledger.lostArchive, current.isArchiving());
+        if (current.cursor().isPresent()) {
+            nextStepNanos = now + (now - began);
+            if (now - scanBeganNanos > ROUND_NANOS) {
+                current.tallies().forEach((subject, tally) -> alarms.raiseEarly(subject, texts.early(tally)));
+            }
+            return;
+        }
+        // A note that was deleted during this page must not be written again.
+        noteAccepted();
+        if (scan != null) {
+            scan = null;
+            finish(current, texts);
+            nextRecountNanos = now + RECOUNT_PAUSES * (now - scanBeganNanos);
+            isFailing = false;
+        }
+    }
+
+    private void finish(LossScan done, LossTexts texts) throws IOException {
+        report(Loss.WAL, done, texts);
+        for (String follower : done.sightings().keySet()) {
+            report(follower, done, texts);
+        }
+        if (done.isSearch()) {
+            ledger.searchedLog = done.currentLog();
+            ledger.checkpoints.replaceAll(
+                    (follower, last) -> new Checkpoint(last.epoch(), last.position(), done.noneBefore(follower)));
+            searched = done.sightings();
+        }
+        ledger.save();
+    }
+
+    private void report(String subject, LossScan done, LossTexts texts) throws IOException {
+        if (!done.canCount(subject)) {
+            return;
+        }
+        Loss before = ledger.open.get(subject);
+        Tally tally = done.tallies().get(subject);
+        boolean isPartial = before != null && done.isPartial(before);
+        if (tally != null) {
+            // An upper bound says less than an earlier count of the same loss.
+            if (tally.isCertain() || before == null || ledger.searchedLog != done.currentLog()) {
+                Loss loss = tally.loss(subject, isPartial, done.hasBeginning(subject, tally));
+                alarms.raise(subject, texts.of(loss, tally));
+                ledger.open.put(subject, loss);
+            }
+        } else if (before != null && isPartial) {
+            alarms.raise(subject, LossTexts.forgotten(before));
+            ledger.open.put(subject, before.asPartial());
+        } else if (before != null || !alarms.hasNote(subject)) {
+            // A note without an entry in the ledger stays, because this scan may not have covered its batches.
+            alarms.clear(subject);
+            ledger.open.remove(subject);
+        }
+    }
+}

@@ -1,0 +1,335 @@
+package io.openwit.follower.metastore;
+
+import io.openwit.base.model.NodeId;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.StaleNodeException;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.LocalDate;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The Postgres tables into which the nodes write their batches and positions. Thread-safe.
+///
+/// Positions in a WAL begin at 0, and a node with a new data directory begins a new WAL. Each row therefore carries the
+/// *log epoch*: the epoch of the start at which the node's WAL began.
+public final class BatchTables implements MetadataTables {
+    private static final Logger LOG = Logger.getLogger(BatchTables.class.getName());
+    private static final int DAYS_OF_HISTORY = 8;
+
+    private static final String RECORD = """
+            insert into openwit_logs as known (node, epoch, log_epoch, position, writes) values (?, ?, ?, 0, 1)
+            on conflict (node) do update set
+                epoch = excluded.epoch,
+                log_epoch = case when ? then excluded.log_epoch else known.log_epoch end,
+                position = case when ? and known.log_epoch <> excluded.log_epoch then 0 else known.position end,
+                writes = known.writes + 1
+            where known.epoch <= excluded.epoch
+            returning log_epoch, position, writes""";
+
+    private final MetadataDatabase database;
+    private final BatchDays days;
+    private final OutputRanges outputs;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    /// @param keptDays how many days of arrival are kept, today included; at least 1
+    /// @param maxBytes the limit for the table of batches and its indexes; beyond it the oldest days are deleted early
+    public BatchTables(MetadataDatabase database, int keptDays, long maxBytes) {
+        this.database = database;
+        days = new BatchDays(keptDays, maxBytes);
+        outputs = new OutputRanges(keptDays);
+    }
+
+    @Override
+    public String shown() {
+        return database.shown();
+    }
+
+    @Override
+    public void prepare() throws MetastoreConfigException, IOException {
+        database.prepare();
+    }
+
+    /// The epoch of the node's last start that Postgres knows; empty if it knows none.
+    ///
+    /// @throws IOException Postgres cannot be reached, or failed
+    public OptionalLong lastEpoch(NodeId node) throws IOException {
+        return database.ask(connection -> {
+            try (PreparedStatement select =
+                    connection.prepareStatement("select max(epoch) from openwit_nodes where node = ?")) {
+                select.setString(1, node.value());
+                try (ResultSet rows = select.executeQuery()) {
+                    rows.next();
+                    long epoch = rows.getLong(1);
+                    return rows.wasNull() ? OptionalLong.empty() : OptionalLong.of(epoch);
+                }
+            }
+        });
+    }
+
+    @Override
+    public Known recordStart(NodeStart start, List<String> followed, long atNanos) throws IOException {
+        return database.changeAndAsk(connection -> {
+            Known known = record(connection, start);
+            try (PreparedStatement insert = connection.prepareStatement("""
+                    insert into openwit_nodes as known (node, epoch, incarnation, log_epoch, started_at)
+                    values (?, ?, ?, ?, ?)
+                    on conflict (node, epoch) do update set log_epoch = excluded.log_epoch
+                    where known.incarnation = excluded.incarnation""")) {
+                insert.setString(1, start.node().value());
+                insert.setLong(2, start.epoch());
+                insert.setString(3, String.format("%08x", start.incarnation()));
+                insert.setLong(4, known.logEpoch());
+                insert.setObject(5, time(atNanos));
+                if (insert.executeUpdate() == 0) {
+                    throw new StaleNodeException("node " + start.node() + " was started twice at the same time, with"
+                            + " epoch " + start.epoch() + ", and only one start may write to Postgres; stop one of the"
+                            + " two processes");
+                }
+            }
+            settleReleased(connection, start, known, followed);
+            outputs.recordStart(connection, start, known);
+            return known;
+        });
+    }
+
+    private static Known record(Connection connection, NodeStart start) throws SQLException, StaleNodeException {
+        try (PreparedStatement upsert = connection.prepareStatement(RECORD)) {
+            upsert.setString(1, start.node().value());
+            upsert.setLong(2, start.epoch());
+            upsert.setLong(3, start.epoch());
+            upsert.setBoolean(4, start.freshWal());
+            upsert.setBoolean(5, start.freshWal());
+            try (ResultSet rows = upsert.executeQuery()) {
+                if (!rows.next()) {
+                    throw stale(start.node(), start.epoch());
+                }
+                return new Known(start.node(), start.epoch(), rows.getLong(1), rows.getLong(2), rows.getLong(3));
+            }
+        }
+    }
+
+    /// Completes the positions of handoffs whose endpoint has left the configuration.
+    ///
+    /// A node drops such a handoff at the first start at which its endpoint has acknowledged all of its batches. The
+    /// last of these acknowledgements may never have reached Postgres.
+    private static void settleReleased(Connection connection, NodeStart start, Known known, List<String> followed)
+            throws SQLException {
+        try (PreparedStatement update = connection.prepareStatement("""
+                update openwit_follower_positions set position = ?, at = now()
+                where node = ? and log_epoch = ? and position < ?
+                and follower ~ '^handoff([.][^:]*)?$' and follower <> all (?)""")) {
+            update.setLong(1, start.logEnd());
+            update.setString(2, start.node().value());
+            update.setLong(3, known.logEpoch());
+            update.setLong(4, start.logEnd());
+            update.setArray(5, connection.createArrayOf("text", followed.toArray()));
+            update.executeUpdate();
+        }
+    }
+
+    @Override
+    public Known write(Known before, long position, List<BatchRow> batches, List<PositionSample> samples)
+            throws IOException {
+        return database.changeAndAsk(connection -> {
+            Known after = next(connection, before, position);
+            BatchInsert.run(connection, before, batches, days);
+            insertSamples(connection, before, samples);
+            return after;
+        });
+    }
+
+    /// Locks the node's row in `openwit_logs`, checks that it is as the last write left it, and updates it.
+    private static Known next(Connection connection, Known before, long position)
+            throws SQLException, StaleNodeException {
+        try (PreparedStatement update = connection.prepareStatement("""
+                update openwit_logs set position = ?, writes = writes + 1
+                where node = ? and epoch = ? and log_epoch = ? and writes = ?""")) {
+            update.setLong(1, position);
+            update.setString(2, before.node().value());
+            update.setLong(3, before.epoch());
+            update.setLong(4, before.logEpoch());
+            update.setLong(5, before.writes());
+            if (update.executeUpdate() == 0) {
+                refuseStale(connection, before.node(), before.epoch());
+                throw new SQLException("the last write is missing, as after a restore from an old snapshot");
+            }
+        }
+        return new Known(before.node(), before.epoch(), before.logEpoch(), position, before.writes() + 1);
+    }
+
+    /// Refuses the transaction if the node has started again, and keeps a later start from writing until it ends.
+    ///
+    /// @throws StaleNodeException a later start of the node has written already
+    static void refuseStale(Connection connection, NodeId node, long epoch) throws SQLException, StaleNodeException {
+        try (PreparedStatement select =
+                connection.prepareStatement("select epoch from openwit_logs where node = ? for share")) {
+            select.setString(1, node.value());
+            try (ResultSet rows = select.executeQuery()) {
+                if (rows.next() && rows.getLong(1) > epoch) {
+                    throw stale(node, epoch);
+                }
+            }
+        }
+    }
+
+    private static StaleNodeException stale(NodeId node, long epoch) {
+        return new StaleNodeException("node " + node + " has been started again since its start " + epoch
+                + ", and only the latest start may write to Postgres; stop one of the two processes");
+    }
+
+    private static void insertSamples(Connection connection, Known log, List<PositionSample> samples)
+            throws SQLException {
+        if (samples.isEmpty()) {
+            return;
+        }
+        // A follower may go back at a start and reach a position twice. The time of the first one is kept.
+        try (PreparedStatement insert = connection.prepareStatement("""
+                insert into openwit_follower_history (node, follower, log_epoch, position, at)
+                values (?, ?, ?, ?, ?) on conflict do nothing""")) {
+            for (PositionSample sample : samples) {
+                setSample(insert, log, sample);
+                insert.addBatch();
+            }
+            insert.executeBatch();
+        }
+        // The position never decreases. A batch that is stored stays stored when its follower starts again further
+        // back.
+        try (PreparedStatement upsert = connection.prepareStatement("""
+                insert into openwit_follower_positions as known (node, follower, log_epoch, position, at)
+                values (?, ?, ?, ?, ?)
+                on conflict (node, follower, log_epoch) do update
+                set position = greatest(known.position, excluded.position), at = excluded.at""")) {
+            Map<String, PositionSample> latest = new TreeMap<>();
+            samples.forEach(sample -> latest.merge(
+                    sample.follower(), sample, (one, other) -> one.position() > other.position() ? one : other));
+            for (PositionSample sample : latest.values()) {
+                setSample(upsert, log, sample);
+                upsert.addBatch();
+            }
+            upsert.executeBatch();
+        }
+    }
+
+    private static void setSample(PreparedStatement statement, Known log, PositionSample sample) throws SQLException {
+        statement.setString(1, log.node().value());
+        statement.setString(2, sample.follower());
+        statement.setLong(3, log.logEpoch());
+        statement.setLong(4, sample.position());
+        statement.setObject(5, time(sample.atNanos()));
+    }
+
+    @Override
+    public Known writeFailed(Known before, @Nullable List<FailedBatch> told, List<FailedBatch> now)
+            throws IOException {
+        Set<FailedBatch> fresh = new HashSet<>(now);
+        Set<FailedBatch> gone = new HashSet<>();
+        if (told != null) {
+            gone.addAll(told);
+            gone.removeAll(fresh);
+            told.forEach(fresh::remove);
+        }
+        NodeId node = before.node();
+        return database.changeAndAsk(connection -> {
+            Known after = next(connection, before, before.position());
+            if (told == null) {
+                try (PreparedStatement delete =
+                        connection.prepareStatement("delete from openwit_batch_failures where node = ?")) {
+                    delete.setString(1, node.value());
+                    delete.executeUpdate();
+                }
+            }
+            deleteFailures(connection, gone);
+            insertFailures(connection, node, fresh);
+            return after;
+        });
+    }
+
+    private static void deleteFailures(Connection connection, Set<FailedBatch> gone) throws SQLException {
+        try (PreparedStatement delete =
+                connection.prepareStatement("delete from openwit_batch_failures where id = ?")) {
+            for (FailedBatch batch : gone) {
+                delete.setString(1, batch.key());
+                delete.addBatch();
+            }
+            delete.executeBatch();
+        }
+    }
+
+    private static void insertFailures(Connection connection, NodeId node, Set<FailedBatch> fresh) throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement("""
+                insert into openwit_batch_failures (id, node, stage, message, at) values (?, ?, ?, ?, ?)
+                on conflict (id) do update
+                set stage = excluded.stage, message = excluded.message, at = excluded.at""")) {
+            for (FailedBatch batch : fresh) {
+                insert.setString(1, batch.key());
+                insert.setString(2, node.value());
+                insert.setString(3, batch.stage());
+                insert.setString(4, batch.message());
+                insert.setObject(5, batch.at().atOffset(ZoneOffset.UTC));
+                insert.addBatch();
+            }
+            insert.executeBatch();
+        }
+    }
+
+    @Override
+    public Known writeGap(Known before, SkippedBatches.Gap gap) throws IOException {
+        long[] bounds = gap.bounds().read();
+        return database.changeAndAsk(connection -> {
+            Known after = next(connection, before, before.position());
+            outputs.recordGap(connection, before, gap.output(), bounds);
+            return after;
+        });
+    }
+
+    @Override
+    public void makeDays(long nowNanos) throws IOException {
+        Optional<MetastoreConfigException> missing = database.missingRightsForDays();
+        if (missing.isPresent()) {
+            // The writes go on, because a node of another user may create the days.
+            if (!hasWarned.getAndSet(true)) {
+                LOG.warning("this node cannot create or drop days: " + missing.get().getMessage());
+            }
+            return;
+        }
+        LocalDate today = time(nowNanos).toLocalDate();
+        database.change(connection -> days.make(connection, List.of(today, today.plusDays(1))));
+    }
+
+    @Override
+    public void forgetOld(long nowNanos) throws IOException {
+        OffsetDateTime now = time(nowNanos);
+        database.change(connection -> {
+            try (PreparedStatement delete =
+                    connection.prepareStatement("delete from openwit_follower_history where at < ?")) {
+                delete.setObject(1, now.minusDays(DAYS_OF_HISTORY));
+                delete.executeUpdate();
+            }
+            days.dropOld(connection, now.toLocalDate());
+        });
+    }
+
+    @Override
+    public void forgetExcess() throws IOException {
+        database.change(days::dropExcess);
+    }
+
+    private static OffsetDateTime time(long nanos) {
+        return MetadataDatabase.time(nanos);
+    }
+}

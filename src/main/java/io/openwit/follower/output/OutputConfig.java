@@ -1,0 +1,86 @@
+package io.openwit.follower.output;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.select.Selection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// One entry of `outputs`.
+///
+/// @param name of letters, digits, dots, dashes and underscores
+/// @param tls for a backend with TLS
+/// @param maxLagBytes with [OnLag#GAP]; empty for a quarter of the WAL
+public record OutputConfig(
+        String name, Backend backend, TlsFiles tls, Selection selection, OnLag onLag, OptionalLong maxLagBytes) {
+
+    /// Where the rows go.
+    public sealed interface Backend {
+
+        record Otlp(OtlpEndpoint endpoint) implements Backend {}
+
+        /// @param config without its `tls`
+        record Flight(HandoffConfig config) implements Backend {}
+    }
+
+    /// Where the rows go, without secrets.
+    public String address() {
+        return switch (backend) {
+            case Backend.Otlp(OtlpEndpoint endpoint) -> endpoint.toString();
+            case Backend.Flight(HandoffConfig config) -> config.endpoint().toString();
+        };
+    }
+
+    /// What an output with a new name must share with one of the last start to be the same: address, selection and
+    /// account. Of the account it has only 16 bits of a hash, which do not give a secret away.
+    public String identity() {
+        List<?> account = switch (backend) {
+            case Backend.Otlp(OtlpEndpoint endpoint) ->
+                List.of(endpoint.url(), new TreeMap<>(endpoint.headers()), endpoint.tokenFile());
+            case Backend.Flight(HandoffConfig config) -> List.of(config.tokenFile());
+        };
+        String hash = UUID.nameUUIDFromBytes(account.toString().getBytes(UTF_8)).toString().substring(0, 4);
+        return delivery() + hash;
+    }
+
+    /// Whether an [#identity] has this address and selection. The account may differ, because keys are rotated.
+    boolean deliversAs(String identity) {
+        return identity.startsWith(delivery());
+    }
+
+    private String delivery() {
+        return address() + " " + keyOf(selection, "") + " ";
+    }
+
+    /// Whether the backend knows no batch ids, and so stores a repeat.
+    public boolean isOtlp() {
+        return backend instanceof Backend.Otlp;
+    }
+
+    /// A short key for the answers of a restore or a replay. It changes with the address, the selected rows and `work`.
+    public String keyOf(Selection selected, String work) {
+        String text = String.join(
+                " ", address(), sorted(selected.signals()), sorted(selected.tenants()),
+                selected.conditions().toString(), work);
+        return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).getLeastSignificantBits());
+    }
+
+    private static String sorted(Set<?> values) {
+        return values.stream().map(String::valueOf).sorted().toList().toString();
+    }
+
+    public boolean usesTls() {
+        return switch (backend) {
+            case Backend.Otlp(OtlpEndpoint endpoint) -> endpoint.url().getScheme().equals("https");
+            case Backend.Flight(HandoffConfig config) -> config.endpoint().tls();
+        };
+    }
+}

@@ -1,5 +1,0 @@
-/// The native library for gzip, which the doors and the outputs share.
-@NullMarked
-package io.openwit.gzip;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The wire to an Arrow Flight endpoint. Read [FlightWire] first.
-@NullMarked
-package io.openwit.handoff.flight;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Sends one request to an OTLP backend over HTTP or gRPC, and says what its answer means.
-///
-/// Read [BackendClient] first, and then [Replies].
-@NullMarked
-package io.openwit.handoff.otlp.client;
-
-import org.jspecify.annotations.NullMarked;

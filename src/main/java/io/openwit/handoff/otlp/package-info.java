@@ -1,6 +1,0 @@
-/// The wire to a backend that takes OTLP. [OtlpWire] connects the WAL with the [OtlpSender], which decides what each
-/// answer means for the rows.
-@NullMarked
-package io.openwit.handoff.otlp;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The ingest node: admits batches, judges duplicates, appends batches to the WAL and answers them.
-@NullMarked
-package io.openwit.ingest;
-
-import org.jspecify.annotations.NullMarked;

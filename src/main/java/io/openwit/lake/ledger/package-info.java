@@ -1,5 +1,0 @@
-/// The ledger of the lake in Postgres: which batches are stored, and which files wait for their commit.
-@NullMarked
-package io.openwit.lake.ledger;
-
-import org.jspecify.annotations.NullMarked;

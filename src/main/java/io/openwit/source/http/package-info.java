@@ -1,5 +1,0 @@
-/// The OTLP/HTTP door. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers.
-@NullMarked
-package io.openwit.source.http;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,23 @@
+package io.openwit.storage.lake;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.PostgresQueryLedger;
+import io.openwit.storage.lake.ledger.QueryLedger;
+
+/// One node's access to the lake. All parts are thread-safe.
+public record Lake(
+        NodeId node, LakeConfig config, ObjectStore objects, Ledger ledger, QueryLedger queries, LakeTables tables) {
+    /// With the ledger, and by default the catalog, in this Postgres. Connects to nothing yet.
+    public static Lake open(
+            NodeId node, LakeConfig config, ObjectStore objects, MetadataDatabase database, Clocks clocks) {
+        PostgresLedger ledger = new PostgresLedger(database, config.toString());
+        return new Lake(
+                node, config, objects, ledger, new PostgresQueryLedger(ledger),
+                new LakeTables(config, () -> Catalogs.open(config, objects, database, clocks), objects, clocks));
+    }
+}

@@ -1,0 +1,86 @@
+package io.openwit.storage.lake;
+
+import io.openwit.base.model.Signal;
+import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.Ledger.Backlog;
+import io.openwit.storage.lake.ledger.Ledger.Entry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// A table with its hint and the files that wait for it, checked against one another.
+///
+/// @param entries the files above the mark
+/// @param isPruned whether another committer has committed and pruned since the table was loaded, so that entries are
+///     missing
+public record TableState(
+        Optional<VersionHint> hint, LakeTable table, long mark, List<Entry> entries, boolean isPruned) {
+    /// The table as it is at this moment, for work that must not run while the lake is set back. The version hint names
+    /// it afterwards, so `lake repair` never returns to metadata whose files the caller deletes.
+    ///
+    /// @throws LakeSetBackException the catalog or the ledger was set back
+    public static LakeTable load(Lake lake, Signal signal) throws IOException {
+        TableState state = read(lake, signal, 0);
+        state.moveHint(lake);
+        return state.table;
+    }
+
+    /// Lets the version hint name the table, with any commit that was made through it.
+    void moveHint(Lake lake) throws IOException {
+        VersionHint version = LakeTables.checked(table::version);
+        if (!hint.equals(Optional.of(version))) {
+            version.write(lake.objects(), lake.config().directoryOf(table.signal()));
+        }
+    }
+
+    /// @param maxPublishes limits the publishes whose files are listed; one more may be listed
+    /// @throws LakeSetBackException the catalog or the ledger was set back
+    static TableState read(Lake lake, Signal signal, int maxPublishes) throws IOException {
+        try {
+            return readOnce(lake, signal, maxPublishes);
+        } catch (LakeSetBackException e) {
+            if (e.isNoted()) {
+                throw e;
+            }
+            // A repair may have ended between two of the reads.
+            return readOnce(lake, signal, maxPublishes);
+        }
+    }
+
+    private static TableState readOnce(Lake lake, Signal signal, int maxPublishes) throws IOException {
+        // In this order, each is at least as new as the one before, unless it was set back.
+        Optional<VersionHint> hint = VersionHint.read(lake.objects(), lake.config().directoryOf(signal));
+        LakeTable table = lake.tables().load(signal);
+        long mark = LakeTables.checked(table::mark);
+        Backlog backlog = lake.ledger().above(signal, mark - 1, maxPublishes + 1);
+        checkNotSetBack(lake, hint, table, backlog);
+        List<Entry> above = backlog.entries().stream().filter(entry -> entry.number() > mark).toList();
+        return new TableState(hint, table, mark, above, backlog.pruned() > mark);
+    }
+
+    /// @param backlog begins with the publish of the mark
+    private static void checkNotSetBack(Lake lake, Optional<VersionHint> hint, LakeTable table, Backlog backlog)
+            throws IOException {
+        String name = table.signal().label();
+        if (hint.isPresent() && hint.get().isAheadOf(table, lake)) {
+            throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
+                    + name + ", but the warehouse has " + hint.get().name());
+        }
+        if (table.mark() > backlog.newest()) {
+            throw new LakeSetBackException("the table " + name + " has publish " + table.mark()
+                    + ", but the ledger ends at " + backlog.newest());
+        }
+        // A restored ledger gives its numbers a second time. The commits would skip those up to the mark.
+        String last = table.iceberg().properties().get(LakeTable.MARK_FILE);
+        if (last != null && backlog.pruned() < table.mark()
+                && backlog.entries().stream().noneMatch(entry -> entry.file().url().name().equals(last))) {
+            throw new LakeSetBackException(
+                    "the table " + name + " has another publish " + table.mark() + " than the ledger");
+        }
+        // Another committer may have committed and pruned since the table was loaded.
+        if (backlog.pruned() > table.mark() && backlog.pruned() > lake.tables().load(table.signal()).mark()) {
+            throw new LakeSetBackException("the table " + name + " ends at publish " + table.mark()
+                    + ", but has had publish " + backlog.pruned());
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package io.openwit.storage.lake.erase;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.storage.lake.LakeTables;
+import io.openwit.storage.lake.ledger.ErasingLedger;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// One erasure of a tenant in the three tables. After a crash a new object begins again.
+///
+/// Owned by one thread.
+public final class LakeErasure {
+    /// [#advance] begins no further step after this time, so that the other places and tenants get their turns.
+    private static final Duration MAX_TURN = Duration.ofSeconds(2);
+
+    /// The objects of one table that wait in memory to be read. The next plan or listing finds the others.
+    static final int MAX_QUEUED = 2_000;
+
+    private final Parts parts;
+    private final List<TableErasure> tables;
+
+    /// What all erasures of a node share. Thread-safe.
+    ///
+    /// @param copiers all steppers of this node that upload rows of the tables again
+    /// @param maxQueued see [#MAX_QUEUED]
+    public record Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers, int maxQueued) {
+        public Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers) {
+            this(rewriter, ledger, copiers, MAX_QUEUED);
+        }
+
+        /// The files that may have rows of the tenant, in words; empty if there are none. Reads no data file.
+        public Optional<String> describe(TenantId tenant) throws IOException {
+            LongSummaryStatistics files = new LongSummaryStatistics();
+            for (Signal signal : Signal.values()) {
+                var _ = LakeTables.checked(() -> {
+                    TenantFiles.visit(rewriter.current(signal), tenant, (task, isWithinBounds) -> {
+                        if (isWithinBounds) {
+                            files.accept(task.file().fileSizeInBytes());
+                        }
+                    });
+                    return true;
+                });
+            }
+            return files.getCount() == 0
+                    ? Optional.empty()
+                    : Optional.of("files of the lake that may have its rows: " + files.getCount()
+                            + ", their bytes with those of other tenants: " + files.getSum());
+        }
+    }
+
+    /// Fixes which rows go. Call this when the lander takes no more batches of the tenant, and without delay.
+    public LakeErasure(Parts parts, ErasedRows.Cuts order, Erased erased) throws IOException {
+        // The WAL of this process has no later batch while the tenant is paused, but a lost one may have had higher
+        // epochs than the cut.
+        this(parts, ErasedRows.open(
+                order.without(parts.rewriter.lake.node()), erased, parts.rewriter.store, parts.ledger));
+    }
+
+    public LakeErasure(Parts parts, ErasedRows rows) {
+        this.parts = parts;
+        tables = Stream.of(Signal.values()).map(signal -> new TableErasure(parts, signal, rows)).toList();
+    }
+
+    /// Does what can be done at the moment. Call this when this node has published its landed rows of the tenant.
+    ///
+    /// @return what the erasure waits for; empty when it is complete
+    /// @throws IOException also if the operator must act. The other tables have had their turns
+    public Optional<String> advance() throws IOException {
+        Clocks clocks = parts.rewriter.store.clocks;
+        List<IOException> failures = new ArrayList<>();
+        for (TableErasure table : tables) {
+            long end = clocks.monotonicNanos() + MAX_TURN.toNanos();
+            try {
+                boolean goesOn = true;
+                while (goesOn && clocks.monotonicNanos() - end < 0) {
+                    goesOn = table.step();
+                }
+            } catch (IOException e) {
+                failures.add(e);
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw failures.getFirst();
+        }
+        return tables.stream().filter(table -> !table.isDone()).findFirst().map(TableErasure::progress);
+    }
+}

@@ -1,0 +1,213 @@
+package io.openwit.storage.lake.ledger;
+
+import static io.openwit.storage.lake.ledger.Statements.update;
+import static io.openwit.storage.lake.ledger.Statements.value;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.follower.handoff.Backlog;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/// The [Ledger] in the tables of `db/lake.sql`, which it creates at its first use.
+public final class PostgresLedger implements Ledger {
+    private static final String CREATE = MetadataDatabase.script("/db/lake.sql");
+
+    /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`. A lease that ends far
+    /// later than a new one was given while the clock was ahead.
+    private static final String LEASE = """
+            insert into openwit_lake_lease as lease (holder, ends_at)
+            values (?, clock_timestamp() + ? * interval '1 millisecond')
+            on conflict (one) do update set holder = excluded.holder, ends_at = excluded.ends_at
+            where lease.holder = excluded.holder or lease.ends_at <= clock_timestamp()
+               or lease.ends_at > excluded.ends_at + interval '1 minute'""";
+
+    private static final String UNDEFINED_TABLE = "42P01";
+
+    private final MetadataDatabase database;
+    private final String name;
+
+    /// Any failure clears it, because afterwards another or an empty Postgres may answer.
+    private volatile boolean isPrepared;
+
+    /// The result of a transaction, unless it has found the ledger set back.
+    private record Checked<T>(Optional<String> setBack, Optional<T> result) {}
+
+    /// @param name the warehouse and the namespace. A database has the ledger of one lake
+    public PostgresLedger(MetadataDatabase database, String name) {
+        this.database = database;
+        this.name = name;
+    }
+
+    /// Creates the tables, if they are missing.
+    ///
+    /// @throws MetastoreConfigException the login is refused, rights are missing, or the ledger is of another lake
+    public void prepare() throws IOException, MetastoreConfigException {
+        if (isPrepared) {
+            return;
+        }
+        database.prepare();
+        String found = database.changeAndAsk(connection -> {
+            if (value(connection, String.class, "select to_regclass('openwit_lake')::text").isEmpty()) {
+                try (Statement statement = connection.createStatement()) {
+                    statement.execute(CREATE);
+                }
+                update(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name);
+            }
+            // An installation that has only run into the lake of another one may move to a lake of its own.
+            String unused = "select name from openwit_lake where name <> ? and number = 0 and set_back is not null";
+            if (value(connection, String.class, unused + " for update", name).isPresent() && hasNoTables(connection)) {
+                update(connection, "update openwit_lake set name = ?, set_back = null", name);
+            }
+            return value(connection, String.class, "select name from openwit_lake").orElse("no lake");
+        });
+        if (!found.equals(name)) {
+            throw new MetastoreConfigException("Postgres at " + database.shown() + " has the ledger of " + found
+                    + ", not of " + name + ": correct lake.warehouse and lake.namespace, or use another database");
+        }
+        isPrepared = true;
+    }
+
+    private static boolean hasNoTables(Connection connection) throws SQLException {
+        return value(connection, String.class, "select to_regclass('iceberg_tables')::text").isEmpty()
+                || value(connection, String.class, "select table_name from iceberg_tables limit 1").isEmpty();
+    }
+
+    @Override
+    public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
+        return unlessSetBack(PostgresLedger::setBack, connection -> new ClaimTable(connection).claimed(names));
+    }
+
+    @Override
+    public OptionalLong publish(Publication publication) throws IOException {
+        return unlessSetBack(connection -> lockAndCheck(connection, publication), connection -> {
+            ClaimTable claims = new ClaimTable(connection);
+            // Another node may have published one of the batches since the caller has asked.
+            if (!claims.claimed(publication.unclaimed()).isEmpty()) {
+                return OptionalLong.empty();
+            }
+            long number = value(connection, Long.class, "update openwit_lake set number = number + 1 returning number")
+                    .orElseThrow();
+            claims.claim(publication.claims());
+            new FileTable(connection).add(number, publication.files());
+            update(connection, """
+                    insert into openwit_lake_publishers values (?, ?)
+                    on conflict (node) do update set number = excluded.number""",
+                    publication.node().toString(), number);
+            return OptionalLong.of(number);
+        });
+    }
+
+    /// @return why the ledger is set back
+    private static Optional<String> lockAndCheck(Connection connection, Publication publication) throws SQLException {
+        // The node deletes its landing file after the answer, so the publish must be on the disk of Postgres by then.
+        var _ = value(connection, String.class, """
+                select set_config('synchronous_commit', 'on', true)
+                where current_setting('synchronous_commit') = 'off'""");
+        var _ = value(connection, Long.class, "select number from openwit_lake for update");
+        return checkPrevious(connection, publication.node(), publication.previous());
+    }
+
+    /// Notes that the ledger is set back if it lacks the previous publish of a node.
+    ///
+    /// @return why the ledger is set back
+    static Optional<String> checkPrevious(Connection connection, NodeId node, long previous) throws SQLException {
+        update(connection, """
+                update openwit_lake set set_back = ?
+                where set_back is null
+                  and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
+                "the ledger lacks publish " + previous + " of " + node, previous, node.toString());
+        return setBack(connection);
+    }
+
+    @Override
+    public Backlog above(Signal signal, long mark, int maxNumbers) throws IOException {
+        return unlessSetBack(
+                PostgresLedger::setBack, connection -> new FileTable(connection).above(signal, mark, maxNumbers));
+    }
+
+    @Override
+    public void prune(Signal signal, long mark, Duration keep) throws IOException {
+        change(connection -> new FileTable(connection).prune(signal, mark, keep));
+    }
+
+    @Override
+    public boolean lease(String candidate, Duration length) throws IOException {
+        return transaction(connection -> update(connection, LEASE, candidate, length.toMillis()) == 1);
+    }
+
+    /// Empty while the lease is free.
+    public Optional<String> leaseHolder() throws IOException {
+        return transaction(connection -> value(connection, String.class,
+                "select holder from openwit_lake_lease where ends_at > now()"));
+    }
+
+    @Override
+    public void release(String candidate) throws IOException {
+        change(connection -> update(connection, "delete from openwit_lake_lease where holder = ?", candidate));
+    }
+
+    @Override
+    public void noteSetBack(String finding) throws IOException {
+        change(connection -> noteSetBack(connection, finding));
+    }
+
+    private static void noteSetBack(Connection connection, String finding) throws SQLException {
+        update(connection, "update openwit_lake set set_back = ? where set_back is null", finding);
+    }
+
+    private static Optional<String> setBack(Connection connection) throws SQLException {
+        return value(connection, String.class, "select set_back from openwit_lake");
+    }
+
+    /// @param check gives the reason why the ledger is set back; what it writes is committed
+    <T> T unlessSetBack(MetadataDatabase.Query<Optional<String>> check, MetadataDatabase.Query<T> query)
+            throws IOException {
+        Checked<T> checked = transaction(connection -> {
+            Optional<String> setBack = check.run(connection);
+            return new Checked<>(setBack, setBack.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
+        });
+        return checked.result.orElseThrow(() -> new LakeSetBackException(checked.setBack.orElseThrow(), true));
+    }
+
+    private void change(MetadataDatabase.Change change) throws IOException {
+        var _ = transaction(connection -> {
+            change.run(connection);
+            return true;
+        });
+    }
+
+    <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {
+        try {
+            return attempt(query);
+        } catch (IOException e) {
+            if (e.getCause() instanceof SQLException refusal && UNDEFINED_TABLE.equals(refusal.getSQLState())) {
+                // An empty database has replaced the prepared one, and the transaction had no effect.
+                return attempt(query);
+            }
+            throw e;
+        }
+    }
+
+    private <T> T attempt(MetadataDatabase.Query<T> query) throws IOException {
+        try {
+            prepare();
+            return database.changeAndAsk(query);
+        } catch (MetastoreConfigException e) {
+            throw new IOException(e.getMessage(), e);
+        } catch (IOException e) {
+            isPrepared = false;
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.openwit.storage.lake.maintenance;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectContent;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.storage.lake.LakeTable;
+import io.openwit.storage.lake.SoleWriter;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.logging.Logger;
+
+/// Deletes old objects of a table that nothing names, such as the uploads of a node that died before its publish.
+final class Orphans {
+    /// Far longer than a publish or a merge may take from its upload to its commit.
+    static final Duration MIN_AGE = Duration.ofDays(3);
+
+    private static final Logger LOG = Logger.getLogger(Orphans.class.getName());
+
+    private final Upkeep upkeep;
+    private final Signal signal;
+
+    Orphans(Upkeep upkeep, Signal signal) {
+        this.upkeep = upkeep;
+        this.signal = signal;
+    }
+
+    /// Lists the objects of the table, and deletes the orphans.
+    ///
+    /// @return false, because nothing is left
+    boolean delete() throws IOException {
+        LakeTable table = upkeep.load(signal);
+        if (!Sweep.isAllowed(table)) {
+            return false;
+        }
+        // The ledger of another installation may list objects that look like orphans.
+        SoleWriter.check(upkeep.lake());
+        Instant limit = Collections.min(List.of(upkeep.now(), timeOfStore(table))).minus(MIN_AGE);
+        // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
+        UrlFilter named = new UrlFilter(upkeep.random().nextLong());
+        References.visit(upkeep, signal, location -> References.urlOf(location).ifPresent(named::add), (_, _) -> {});
+        Sweep sweep = new Sweep(upkeep, table, "orphans");
+        for (ObjectUrl root : sweep.roots()) {
+            upkeep.lake().objects().list(root, object -> {
+                upkeep.checkGoingOn();
+                if (object.modified().isBefore(limit) && !named.mayHave(object.url())) {
+                    sweep.offer(object.url());
+                }
+            });
+        }
+        long deleted = sweep.finish();
+        if (deleted > 0) {
+            LOG.info("orphans deleted: table=" + signal.label() + " objects=" + deleted);
+        }
+        return false;
+    }
+
+    /// The time by the clock that dates the objects. If the node's clock were days ahead, an upload that is about to
+    /// be published would look old.
+    private Instant timeOfStore(LakeTable table) throws IOException {
+        ObjectStore objects = upkeep.lake().objects();
+        ObjectUrl probes = table.directory().resolve("probes");
+        ObjectUrl probe = probes.resolve(upkeep.lake().node().toString());
+        objects.put(probe, ObjectContent.of(new byte[] {'\n'}));
+        List<Instant> found = new ArrayList<>();
+        objects.list(probes, object -> {
+            if (object.url().equals(probe)) {
+                found.add(object.modified());
+            }
+        });
+        objects.delete(probe);
+        return found.stream().findFirst().orElseThrow(() -> new IOException("a listing lacks " + probe));
+    }
+}

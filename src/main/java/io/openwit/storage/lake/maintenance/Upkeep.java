@@ -1,0 +1,43 @@
+package io.openwit.storage.lake.maintenance;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.LakeMetrics;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeTable;
+import io.openwit.storage.lake.TableState;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+
+/// What all tasks of the maintenance work with.
+///
+/// @param store of this node, for its retention, its temporary files and its count of deaths
+/// @param mustEnd whether the node stops, or has lost the lease
+record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
+    /// See [TableState#load].
+    LakeTable load(Signal signal) throws IOException {
+        return TableState.load(lake, signal);
+    }
+
+    /// Lets the version hint follow a commit.
+    void moveHint(Signal signal) throws IOException {
+        var _ = load(signal);
+    }
+
+    /// @throws IOException the task must end
+    void checkGoingOn() throws IOException {
+        if (mustEnd.getAsBoolean()) {
+            throw new IOException("the node stops, or has lost the lease");
+        }
+    }
+
+    Instant now() {
+        return Instant.EPOCH.plusNanos(store.clocks.wallNanos());
+    }
+
+    LakeMetrics metrics() {
+        return store.telemetry.metrics().lake;
+    }
+}

@@ -1,0 +1,201 @@
+package io.openwit.storage.parquet;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.BatchId;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.BitSet;
+import java.util.Map;
+import org.apache.parquet.format.RowGroup;
+
+/// Copies the rows of local files of any release into one file with the layout of the lake. Each value keeps its bits,
+/// and each row group stays one. Memory is needed for one column of a row group. Owned by one thread.
+public final class LakeCopy implements AutoCloseable {
+
+    private final Disk disk;
+    private final ParquetSchema local;
+    private final LocalDate day;
+    private final long maxColumnBytes;
+    private final RowGroups.Guard guard;
+    private final ParquetWriter out;
+    private final ChunkPages pages = new ChunkPages();
+    private final ChunkReader reader = new ChunkReader(pages);
+    private final AddedLeaves added = new AddedLeaves();
+    private final LeafValues values = new LeafValues();
+
+    /// Selects the rows to copy.
+    public interface Choice {
+
+        /// @throws IOException the file should not have this batch
+        boolean takes(BatchId batch) throws IOException;
+    }
+
+    /// A local file cannot be copied. The new file is useless then, but one without this source may succeed.
+    public static final class SourceException extends IOException {
+
+        private static final long serialVersionUID = 1;
+
+        private SourceException(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    private interface Reading<T> {
+
+        T run() throws IOException;
+    }
+
+    /// Creates the file.
+    ///
+    /// @param day the `batch_day` of all rows
+    /// @param maxColumnBytes a source with more in one column of a row group, after decompression, is refused
+    /// @param guard asked between columns
+    public LakeCopy(
+            Disk disk, Path target, ParquetSchema ofLake, LocalDate day, long maxColumnBytes, RowGroups.Guard guard)
+            throws IOException {
+        this.disk = disk;
+        this.day = day;
+        this.maxColumnBytes = maxColumnBytes;
+        this.guard = guard;
+        local = ParquetSchema.of(ofLake.signal());
+        out = new ParquetWriter(disk, target, ofLake, new ParquetWriter.Memory());
+    }
+
+    /// Appends the rows of the chosen batches.
+    ///
+    /// @throws SourceException the source cannot be read
+    public void add(Path source, Choice choice) throws IOException {
+        try (DiskFile in = ofSource(() -> disk.openForReading(source))) {
+            LocalColumns columns = ofSource(() -> new LocalColumns(in, source, local.signal(), reader));
+            for (RowGroup group : columns.groups()) {
+                BitSet chosen = ofSource(() -> {
+                    checkSize(source, group);
+                    return choose(columns, group, choice);
+                });
+                if (!chosen.isEmpty()) {
+                    out.writeGroup(new ChosenRows(columns, group, chosen));
+                }
+            }
+        }
+    }
+
+    private static <T> T ofSource(Reading<T> reading) throws SourceException {
+        try {
+            return reading.run();
+        } catch (IOException e) {
+            throw new SourceException(e);
+        }
+    }
+
+    private void checkSize(Path source, RowGroup group) throws IOException {
+        for (Leaf leaf : local.leaves()) {
+            long bytes = LocalColumns.column(group, leaf).getTotal_uncompressed_size();
+            if (bytes > maxColumnBytes) {
+                throw new IOException(source + ": column " + leaf + " has " + bytes + " bytes in one row group, and"
+                        + " this heap allows " + maxColumnBytes + ": raise memory.max_memory_gb");
+            }
+        }
+    }
+
+    private BitSet choose(LocalColumns columns, RowGroup group, Choice choice) throws IOException {
+        columns.read(group, local.leaf(ParquetSchema.BATCH_ID), values);
+        BitSet chosen = new BitSet();
+        int lastText = -1;
+        boolean isTaken = false;
+        for (int row = 0; row < values.rows; row++) {
+            int text = values.eachOnce ? row : values.ids[row];
+            if (text != lastText) {
+                isTaken = choice.takes(batchOf(text));
+                lastText = text;
+            }
+            chosen.set(row, isTaken);
+        }
+        return chosen;
+    }
+
+    private BatchId batchOf(int text) throws IOException {
+        int from = values.textOffsets[text];
+        try {
+            return BatchId.parse(
+                    new String(values.textBytes, from, values.textOffsets[text + 1] - from, StandardCharsets.US_ASCII));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("a row has no valid batch_id: " + e.getMessage(), e);
+        }
+    }
+
+    /// Number of rows so far.
+    public long rows() {
+        return out.rows();
+    }
+
+    /// Writes the footer. Without this call, [#close] deletes the file.
+    public ParquetFooter finish(Map<String, String> metadata) throws IOException {
+        return out.finish(metadata);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (pages) {
+            out.close();
+        }
+    }
+
+    /// Some rows of a local row group.
+    private final class ChosenRows implements RowSource {
+
+        private final LocalColumns columns;
+        private final RowGroup group;
+        private final BitSet chosen;
+
+        ChosenRows(LocalColumns columns, RowGroup group, BitSet chosen) {
+            this.columns = columns;
+            this.group = group;
+            this.chosen = chosen;
+        }
+
+        @Override
+        public int rows() {
+            return chosen.cardinality();
+        }
+
+        /// Earlier releases did not measure it. Their row groups count as too wide to be merged with others.
+        @Override
+        public Expansion expansion() {
+            return Expansion.of(group)
+                    .orElseGet(() -> new Expansion(group.getTotal_byte_size(), RowGroups.MAX_WIDE_BYTES + 1, true));
+        }
+
+        @Override
+        public boolean keepsDictionary(Leaf leaf) {
+            return leaf.kind() == Leaf.Kind.TEXT
+                    && expansion().isRepetitive()
+                    && LocalColumns.column(group, leaf).isSetDictionary_page_offset();
+        }
+
+        @Override
+        public void read(Leaf leaf, Sink sink) throws IOException {
+            guard.check();
+            switch (leaf.content()) {
+                case SEALED, BATCH_ID -> readChosen(local.leaves().get(leaf.number()), values);
+                case EVENT_TIME -> added.eventTimes(local.signal(), this::readChosen, rows(), values);
+                case BATCH_DAY -> AddedLeaves.repeat(day, rows(), values);
+            }
+            sink.take(values);
+        }
+
+        private void readChosen(Leaf leaf, LeafValues into) throws IOException {
+            var _ = ofSource(() -> {
+                columns.read(group, leaf, into);
+                return into;
+            });
+            if (into.rows != rows()) {
+                BitSet removed = (BitSet) chosen.clone();
+                removed.flip(0, into.rows);
+                KeptRows.remove(leaf, into, removed);
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package io.openwit.storage.parquet;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Leaves rows out of a Parquet file of the lake. The rows are chosen by the columns `tenant` and `batch_id`.
+public interface RowRemoval {
+    /// Says which rows go. It is asked about once for each batch, and not for each row.
+    interface Choice {
+        /// @param batch the text in the file; in a row that another engine has inserted, it may be no batch id
+        boolean removes(String tenant, String batch);
+    }
+
+    /// The batch of a row that goes; empty if all rows stay.
+    ///
+    /// @throws IOException the file cannot be read, or is damaged
+    Optional<String> find(Path file, Choice choice) throws IOException;
+
+    /// Writes the rows that stay to a new file, with the field ids and the list of batches of the source. The caller
+    /// deletes the new file, also after a failure.
+    ///
+    /// @return the metadata of the new file, which may have no rows
+    ParquetFooter rewrite(Path source, Path target, Choice choice) throws IOException;
+}

@@ -1,0 +1,239 @@
+package io.openwit.storage.publish;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.LakeMetrics;
+import io.openwit.storage.files.BatchEncoder.Encoded;
+import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeTable;
+import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.ledger.LakeFile;
+import io.openwit.storage.lake.ledger.LakePartition;
+import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.Ledger.Publication;
+import io.openwit.storage.maintenance.Conversion;
+import io.openwit.storage.maintenance.LandedParts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Publishes the batches of a landing file in the lake.
+///
+/// 1. It leaves out each batch whose id or origin is claimed, and uploads the rest under new names.
+/// 2. One transaction of the [Ledger] checks the claims again, claims the batches and lists the files.
+///
+/// After a conflict, a failure or a crash it begins again at 1, and finds claimed what was published. So any storage
+/// node may take any batch. Files that were uploaded and not published are orphans, which the maintenance deletes.
+public final class LakeConversion implements Conversion {
+    /// Older uploads are not published, so that they cannot have been deleted as orphans.
+    public static final Duration MAX_ATTEMPT = Duration.ofHours(1);
+
+    private static final Logger LOG = Logger.getLogger(LakeConversion.class.getName());
+
+    /// Each failed publish leaves its uploads as orphans, so the pause after it doubles up to this limit.
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
+    private final Store store;
+    private final Lake lake;
+    private final RandomGenerator random;
+    private final Executor uploaders;
+    private final LastPublish last;
+    private final LakeMetrics metrics;
+
+    /// The attempts in a row that have uploaded files and could not publish them. Owned by the converter's thread.
+    private int failedPublishes;
+
+    /// @param random for the names of files; no other process draws the same numbers
+    /// @param uploaders runs the uploads
+    public LakeConversion(Store store, Lake lake, RandomGenerator random, Executor uploaders) throws IOException {
+        this.store = store;
+        this.lake = lake;
+        this.random = random;
+        this.uploaders = uploaders;
+        last = LastPublish.open(store);
+        metrics = store.telemetry.metrics().lake;
+    }
+
+    LastPublish last() {
+        return last;
+    }
+
+    @Override
+    public Stream<String> works(LandedFile landing) {
+        return byPartition(landing.batches()).keySet().stream().map(partition -> work(landing, partition));
+    }
+
+    private static String work(LandedFile landing, LakePartition partition) {
+        return "the conversion of " + partition + " in " + Layout.nameOf(landing.file());
+    }
+
+    /// Sorted by tenant, so that a reader of one tenant skips the pages of the others.
+    private static Map<LakePartition, List<LandedBatch>> byPartition(List<LandedBatch> batches) {
+        return batches.stream().sorted(Comparator.comparing(LandedBatch::tenant)).collect(Collectors.groupingBy(
+                batch -> new LakePartition(batch.signal(), dayOf(batch), TableShape.bucketOf(batch.tenant())),
+                LinkedHashMap::new,
+                Collectors.toList()));
+    }
+
+    private static LocalDate dayOf(LandedBatch batch) {
+        return LandedBatch.dayOf(batch.newestNanos());
+    }
+
+    @Override
+    public List<ParquetFile> write(LandedFile landing, LandedParts parts) throws IOException {
+        while (!landing.batches().isEmpty() && !attempt(landing, parts)) {
+            metrics.conflicts.inc();
+        }
+        return List.of();
+    }
+
+    /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
+    private boolean attempt(LandedFile landing, LandedParts parts) throws IOException {
+        long began = store.clocks.wallNanos();
+        Set<BatchId> claimed =
+                lake.ledger().claimed(landing.batches().stream().flatMap(LakeConversion::rivalsOf).toList());
+        Map<BatchId, LocalDate> claims = new HashMap<>();
+        List<LandedBatch> fresh = new ArrayList<>();
+        for (LandedBatch batch : landing.batches()) {
+            if (rivalsOf(batch).noneMatch(claimed::contains)) {
+                fresh.add(batch);
+            } else if (!claimed.contains(batch.id())) {
+                // The rows came from another ingest node. This one asks for its batch by the id.
+                claims.put(batch.id(), dayOf(batch));
+            }
+        }
+        List<LandedBatch> written = new ArrayList<>();
+        List<LakeFile> files = upload(landing, fresh, parts, written);
+        written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
+        Set<BatchId> unclaimed = written.stream().flatMap(LakeConversion::rivalsOf).collect(Collectors.toSet());
+        failedPublishes++;
+        // Even without claims, so that the node has a publish that is as new as those on which it relies.
+        boolean isPublished = publish(began, unclaimed, claims, files);
+        failedPublishes = 0;
+        if (!isPublished) {
+            return false;
+        }
+        metrics.batches.labelValues("published").inc(written.size());
+        metrics.batches.labelValues("claimed").inc(landing.batches().size() - fresh.size());
+        return true;
+    }
+
+    /// Publishes uploaded files as this node's next publish. May be called by any thread.
+    ///
+    /// @param beganWallNanos a time before the first upload
+    /// @return false if one of the unclaimed names has a claim; the files are deleted then
+    public synchronized boolean publish(
+            long beganWallNanos, Set<BatchId> unclaimed, Map<BatchId, LocalDate> claims, List<LakeFile> files)
+            throws IOException {
+        if (store.clocks.wallNanos() - beganWallNanos > MAX_ATTEMPT.toNanos()) {
+            throw new IOException("the uploads have taken more than " + MAX_ATTEMPT.toMinutes() + " minutes");
+        }
+        checkMounted(files);
+        OptionalLong number =
+                lake.ledger().publish(new Publication(lake.node(), last.number(), unclaimed, claims, files));
+        if (number.isEmpty()) {
+            discard(files);
+            return false;
+        }
+        last.save(number.getAsLong());
+        metrics.filesPublished.inc(files.size());
+        store.telemetry.metrics().storageBytesWritten.labelValues("parquet")
+                .inc(files.stream().mapToLong(LakeFile::bytes).sum());
+        return true;
+    }
+
+    /// An upload creates its directories. If the file system of the warehouse is not mounted, it succeeds below the
+    /// mount point, where no other node sees it and the next mount hides it.
+    private void checkMounted(List<LakeFile> files) throws IOException {
+        if (!lake.config().warehouse().isFile()) {
+            return;
+        }
+        for (Signal signal : files.stream().map(file -> file.partition().signal()).distinct().toList()) {
+            ObjectUrl metadata = lake.config().directoryOf(signal).resolve("metadata");
+            if (lake.objects().size(metadata).isEmpty()) {
+                discard(files);
+                throw new IOException(metadata + " is missing; mount the file system of lake.warehouse");
+            }
+        }
+    }
+
+    /// The names whose claim makes a batch superfluous. Only a whole copy claims its origin.
+    static Stream<BatchId> rivalsOf(LandedBatch batch) {
+        return Stream.concat(Stream.of(batch.id()), batch.origin().map(Origin::name).stream());
+    }
+
+    /// @param written gets the batches that are in the files, and so not set aside
+    private List<LakeFile> upload(
+            LandedFile landing, List<LandedBatch> batches, LandedParts parts, List<LandedBatch> written)
+            throws IOException {
+        List<LakeFile> files = new ArrayList<>();
+        try (Uploads uploads = uploads()) {
+            for (Map.Entry<LakePartition, List<LandedBatch>> group : byPartition(batches).entrySet()) {
+                LakePartition partition = group.getKey();
+                LakeTable table = lake.tables().recent(partition.signal());
+                ObjectUrl url = table.newFile(partition, random);
+                Path draft = store.layout.temporary().resolve(url.name());
+                Optional<Encoded> encoded =
+                        parts.write(work(landing, partition), table.columns(), group.getValue(), () -> draft);
+                if (encoded.isPresent()) {
+                    uploads.move(draft, url);
+                    files.add(LakeFile.of(partition, url, encoded.get().footer()));
+                    group.getValue().stream()
+                            .filter(batch -> encoded.get().batches().contains(batch.id()))
+                            .forEach(written::add);
+                }
+            }
+        }
+        return files;
+    }
+
+    public Uploads uploads() {
+        return new Uploads(store.layout.disk(), lake.objects(), uploaders);
+    }
+
+    /// Only for files that are certainly not published.
+    public void discard(List<LakeFile> files) {
+        try {
+            for (LakeFile file : files) {
+                lake.objects().delete(file.url());
+            }
+        } catch (IOException e) {
+            LOG.log(Level.INFO, "files stay in the lake as orphans: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public Duration pause() {
+        Duration doubled = Conversion.super.pause().multipliedBy(1L << Math.clamp(failedPublishes - 1, 0, 10));
+        return doubled.compareTo(MAX_PAUSE) < 0 ? doubled : MAX_PAUSE;
+    }
+
+    @Override
+    public Alarm alarmOf(IOException failure) {
+        return failure instanceof LakeSetBackException ? Alarm.LAKE_SET_BACK : Alarm.LAKE_PUBLISH_FAILED;
+    }
+}

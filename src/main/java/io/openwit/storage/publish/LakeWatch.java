@@ -1,0 +1,196 @@
+package io.openwit.storage.publish;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.PublishedBatches;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.SoleWriter;
+import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.NodeTable;
+import io.openwit.storage.lake.ledger.PostgresLedger;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Keeps this node in touch with the ledger, also while it has nothing to publish, and answers by the claims whether a
+/// batch is stored. Its steps run on the thread `lake-watch`; all other methods are thread-safe.
+///
+/// The name of an endpoint may point to any storage node, so a batch without a claim may have landed on another one.
+/// Each node therefore reports up to which time it has published what it took. A batch is missing only when all running
+/// nodes have passed the time at which this node was first asked for it.
+public final class LakeWatch implements Stepper, PublishedBatches {
+    private static final Logger LOG = Logger.getLogger(LakeWatch.class.getName());
+
+    private static final Duration REPORT_EVERY = Duration.ofSeconds(2);
+
+    /// Stands for the age of the batches of an earlier start, which is not known.
+    private static final Duration LONG_AGO = Duration.ofDays(3650);
+
+    /// More than the runs of one lookup of an ingest node. The wait for a forgotten run begins again.
+    private static final int MAX_DOUBTS = 8192;
+
+    private static final String SUBJECT = "ledger";
+
+    private final Store store;
+    private final Lake lake;
+    private final NodeTable nodes;
+    private final LastPublish last;
+    private final long startNanos;
+    private final Wakeup wakeup = new Wakeup();
+
+    /// For each run, the highest batch that was asked for in vain. Guarded by itself.
+    private final Map<Run, Doubt> doubts = new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Run, Doubt> eldest) {
+            return size() > MAX_DOUBTS;
+        }
+    };
+
+    private Runnable afterReport = () -> {};
+    private long dueNanos;
+    private volatile long repair;
+
+    private record Doubt(long sequence, long sinceNanos) {}
+
+    /// Empty if the ledger is not in Postgres. Call this before batches land.
+    public static Optional<LakeWatch> of(Store store, Lake lake, LakeConversion conversion) {
+        return lake.ledger() instanceof PostgresLedger ledger
+                ? Optional.of(new LakeWatch(store, lake, new NodeTable(ledger, lake.node()), conversion.last()))
+                : Optional.empty();
+    }
+
+    /// For a storage without a lake.
+    public static void warnOfFormerLake(Store store) throws IOException {
+        if (LastPublish.exists(store)) {
+            LOG.warning(store.layout.root() + " has published rows in a lake, but lake.warehouse is not set: queries"
+                    + " lack those rows, new rows stay on this disk, and a repeat of a published batch is stored"
+                    + " again");
+        }
+    }
+
+    private LakeWatch(Store store, Lake lake, NodeTable nodes, LastPublish last) {
+        this.store = store;
+        this.lake = lake;
+        this.nodes = nodes;
+        this.last = last;
+        startNanos = store.clocks.monotonicNanos();
+        dueNanos = startNanos;
+    }
+
+    /// Adds work that needs Postgres to each round. Call this before the first step.
+    public void afterEachReport(Runnable work) {
+        afterReport = work;
+    }
+
+    @Override
+    public boolean step() {
+        if (store.clocks.monotonicNanos() - dueNanos >= 0 && !store.isStopping()) {
+            round();
+            dueNanos = store.clocks.monotonicNanos() + REPORT_EVERY.toNanos();
+        }
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+
+    /// Reports at once, and raises or clears the alarm of a ledger that is set back.
+    public void round() {
+        try {
+            repair = nodes.report(last.number(), this::unpublished);
+            store.telemetry.alarms().clear(Alarm.LAKE_SET_BACK, SUBJECT);
+            afterReport.run();
+        } catch (LakeSetBackException e) {
+            store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT, adviceFor(e));
+        } catch (IOException e) {
+            // The committer of each node raises the alarm of this outage.
+            LOG.log(Level.FINE, "this node reports to the ledger later: {0}", e.getMessage());
+        }
+    }
+
+    private String adviceFor(LakeSetBackException finding) {
+        try {
+            if (SoleWriter.isShared(lake)) {
+                return SoleWriter.finding(lake);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "this node looks for another installation later: {0}", e.getMessage());
+        }
+        return finding.getMessage() + "; run `openwit lake repair`, unless another installation uses this lake";
+    }
+
+    private Duration unpublished() {
+        long now = store.clocks.monotonicNanos();
+        OptionalLong opened = store.catalogue.oldestOpenedNanos();
+        if (opened.isEmpty()) {
+            return Duration.ZERO;
+        }
+        return opened.getAsLong() - startNanos < 0 ? LONG_AGO : Duration.ofNanos(now - opened.getAsLong());
+    }
+
+    @Override
+    public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
+        return names.isEmpty() ? Set.of() : lake.ledger().claimed(names);
+    }
+
+    /// It looks in the order in which batches move: other nodes, this node, the claims.
+    @Override
+    public Set<BatchId> missing(Collection<BatchId> names) throws IOException {
+        Set<BatchId> missing = new HashSet<>(names);
+        if (missing.isEmpty()) {
+            return missing;
+        }
+        long now = store.clocks.monotonicNanos();
+        Optional<Duration> elsewhere = nodes.unpublishedElsewhere();
+        for (BatchId name : names) {
+            if (store.known.hasTaken(name) || store.quarantine.has(name)) {
+                missing.remove(name);
+            }
+        }
+        missing.removeAll(claimed(missing));
+        if (!missing.isEmpty() && elsewhere.isPresent() && doubtedFor(missing, now).compareTo(elsewhere.get()) <= 0) {
+            throw new IOException("another storage node may have batches that it has not published yet");
+        }
+        return missing;
+    }
+
+    /// The time since the newest of these batches was first asked for.
+    private Duration doubtedFor(Set<BatchId> names, long now) {
+        long nanos = Long.MAX_VALUE;
+        synchronized (doubts) {
+            for (BatchId name : names) {
+                Doubt doubt = doubts.get(Run.of(name));
+                if (doubt == null || doubt.sequence < name.sequence()) {
+                    doubt = new Doubt(name.sequence(), now);
+                    doubts.put(Run.of(name), doubt);
+                }
+                nanos = Math.min(nanos, now - doubt.sinceNanos);
+            }
+        }
+        return Duration.ofNanos(nanos);
+    }
+
+    @Override
+    public boolean mayHaveForgotten(Run run) throws IOException {
+        return !store.config.retention().days().isUnlimited() && !nodes.hasClaims(run);
+    }
+
+    @Override
+    public long repair() {
+        return repair;
+    }
+}

@@ -1,0 +1,200 @@
+package io.openwit.storage.publish.move;
+
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.files.Usage;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.publish.LakeConversion;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Moves the Parquet files of this disk into the lake when the operator orders it, one [ImportRound] in each step.
+///
+/// A local file is deleted only when all of its batches are claimed. The import keeps no state on the disk: after a
+/// crash, the next one finds claimed what was published. A restart ends an import, so no file can cause a crash loop.
+///
+/// Design note: its steps alternate with those of the keeper, on the thread `storage-keeper`. That thread also merges,
+/// drops and erases the local files, so none of this happens between the reading of a file and its publish.
+public final class LakeImport implements Stepper {
+
+    private static final Logger LOG = Logger.getLogger(LakeImport.class.getName());
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
+    /// The import gives up when this many files cannot be copied.
+    private static final int MAX_REFUSED = 100;
+
+    private final Store store;
+    private final Lake lake;
+    private final LakeConversion publisher;
+    private final ImportLimits limits;
+    private final RandomGenerator random;
+    private final Stepper keeper;
+    /// Any thread may begin an import. While one runs, only the keeper's thread changes this.
+    private final AtomicReference<ImportProgress> progress = new AtomicReference<>(ImportProgress.NONE);
+    private final Map<Path, String> refused = new LinkedHashMap<>();
+    /// The partitions of the last round. The keeper deletes their files before the next one.
+    private final List<DayPartition> visited = new ArrayList<>();
+    private volatile Erased erased = Erased.NOTHING;
+    /// Null unless an import runs.
+    private @Nullable LocalPartitions walk;
+    private long notBeforeNanos;
+    private boolean isAlarmRaised;
+
+    /// @param publisher shares the number of this node's last publish
+    /// @param keeper gets a step before each step of the import
+    public LakeImport(
+            Store store, Lake lake, LakeConversion publisher, ImportLimits limits, RandomGenerator random,
+            Stepper keeper) {
+        this.store = store;
+        this.lake = lake;
+        this.publisher = publisher;
+        this.limits = limits;
+        this.random = random;
+        this.keeper = keeper;
+        notBeforeNanos = store.clocks.monotonicNanos();
+    }
+
+    public void obey(Erased erasures) {
+        erased = erasures;
+    }
+
+    /// Begins an import, unless one runs. May be called by any thread.
+    public void order() {
+        progress.updateAndGet(last -> last.isRunning() ? last : ImportProgress.BEGUN);
+    }
+
+    /// May be called by any thread.
+    public ImportProgress progress() {
+        return Objects.requireNonNull(progress.get());
+    }
+
+    /// The local files, as far as the keeper has counted them. May be called by any thread.
+    public Usage.Held left() {
+        return store.catalogue.usage().ofTenants().values().stream().reduce(Usage.Held.NOTHING, Usage.Held::plus);
+    }
+
+    @Override
+    public boolean step() {
+        boolean hasWorked = keeper.step();
+        showAlarm();
+        if (!progress().isRunning() || store.isStopping() || store.clocks.monotonicNanos() - notBeforeNanos < 0) {
+            return hasWorked;
+        }
+        try {
+            advance();
+            return true;
+        } catch (IOException e) {
+            notBeforeNanos = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
+            String reason = OneLine.of(String.valueOf(e.getMessage()));
+            if (progress().failure().isEmpty() && !store.isStopping()) {
+                LOG.warning("the import into the lake waits, and tries again: " + reason);
+            }
+            progress.set(progress().failed(reason));
+            return hasWorked;
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        keeper.awaitWork(maxNanos);
+    }
+
+    private void showAlarm() {
+        boolean hasFiles = store.catalogue.usage().files() > 0;
+        if (hasFiles && !isAlarmRaised) {
+            store.telemetry.alarms().raise(Alarm.LAKE_IMPORT_NEEDED,
+                    store.layout.parquet() + " has rows that are not in the lake: run `openwit lake import`");
+        } else if (!hasFiles && isAlarmRaised) {
+            store.telemetry.alarms().clear(Alarm.LAKE_IMPORT_NEEDED);
+        }
+        isAlarmRaised = hasFiles;
+    }
+
+    private void advance() throws IOException {
+        for (DayPartition partition : visited) {
+            store.layout.deleteIfEmpty(partition);
+        }
+        visited.clear();
+        LocalPartitions partitions = walk != null ? walk : new LocalPartitions(store.layout);
+        walk = partitions;
+        if (refused.size() >= MAX_REFUSED) {
+            progress.set(progress().failed("it has given up, because " + refused.size() + " files cannot be copied"));
+            end();
+            return;
+        }
+        List<DayPartition> taken = new ArrayList<>();
+        boolean isPublished = false;
+        try {
+            isPublished = runRound(partitions, taken);
+        } finally {
+            if (!isPublished) {
+                partitions.putBack(taken);
+            }
+        }
+        progress.set(progress().refused(refused.values()));
+        if (taken.isEmpty()) {
+            end();
+        }
+    }
+
+    /// @param taken gets the partitions that the round visits
+    /// @return false if the round must be repeated
+    private boolean runRound(LocalPartitions partitions, List<DayPartition> taken) throws IOException {
+        ImportRound round = new ImportRound(store, lake, publisher, limits, refused);
+        boolean hasRoom = true;
+        while (hasRoom && taken.size() < limits.files() && refused.size() < MAX_REFUSED) {
+            Optional<DayPartition> next = partitions.take();
+            if (next.isEmpty()) {
+                break;
+            }
+            taken.add(next.get());
+            hasRoom = isLeaving(next.get()) || round.add(next.get());
+        }
+        OptionalLong rows = round.publish(random);
+        if (rows.isEmpty()) {
+            return false;
+        }
+        List<ParquetFile> moved = round.finished();
+        moved.forEach(file -> store.catalogue.remove(file.partition(), List.of(file.path())));
+        visited.addAll(taken);
+        if (!hasRoom) {
+            partitions.putBack(List.of(taken.getLast()));
+        }
+        store.telemetry.metrics().lake.filesImported.inc(moved.size());
+        progress.set(
+                progress().plus(moved.size(), moved.stream().mapToLong(ParquetFile::bytes).sum(), rows.getAsLong()));
+        return true;
+    }
+
+    /// Whether the keeper is about to delete the partition's rows.
+    private boolean isLeaving(DayPartition partition) {
+        return erased.isLeavingStorage(partition.tenant()) || store.retention.drops(partition);
+    }
+
+    private void end() {
+        ImportProgress result = progress().ended();
+        LOG.log(Level.INFO, "import into the lake ended: files={0} rows={1} refused={2}", new Object[] {
+            Long.toString(result.files()), Long.toString(result.rows()), refused.size()
+        });
+        walk = null;
+        refused.clear();
+        progress.set(result);
+    }
+}

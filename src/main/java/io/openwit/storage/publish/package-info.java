@@ -1,0 +1,5 @@
+/// Where a storage node meets the lake: it publishes its landed batches there.
+@NullMarked
+package io.openwit.storage.publish;
+
+import org.jspecify.annotations.NullMarked;

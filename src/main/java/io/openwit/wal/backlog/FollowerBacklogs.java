@@ -1,0 +1,136 @@
+package io.openwit.wal.backlog;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.wal.Follower;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalPast;
+import io.openwit.wal.WalPosition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Sets the metrics of the backlogs in the WAL whenever they are read.
+///
+/// The figures follow from the positions of the followers alone, so they are right for a follower that hangs or skips.
+/// The writer reports each new batch. The steps count the batches that earlier starts have left, a segment at a time
+/// and the oldest first: the age is right after the first step, and the rows after the last.
+public final class FollowerBacklogs implements Stepper {
+    private static final Logger LOG = Logger.getLogger(FollowerBacklogs.class.getName());
+
+    private final Wal wal;
+    private final Clocks clocks;
+    private final Metrics metrics;
+    private final List<Watched> watched = new ArrayList<>();
+
+    /// The batches of earlier starts, and those of this one. Both change only under the monitor of this object.
+    private final RowRuns earlier = new RowRuns(this::positions);
+
+    private final RowRuns present = new RowRuns(this::positions);
+
+    /// The batches of earlier starts are counted up to here. Owned by the thread that steps this object.
+    private WalPosition countedTo;
+
+    private boolean hasCountedAll;
+
+    /// A follower. The monitor of the outer object guards the counts.
+    private static final class Watched {
+        final Follower follower;
+        final long startPosition;
+
+        /// All rows behind [#startPosition].
+        long rows;
+
+        /// The value of `openwit_follower_rows_total`.
+        long finishedRows;
+
+        Watched(Follower follower) {
+            this.follower = follower;
+            startPosition = follower.doneBytes();
+        }
+    }
+
+    private FollowerBacklogs(Wal wal, Clocks clocks, Metrics metrics) {
+        this.wal = wal;
+        this.clocks = clocks;
+        this.metrics = metrics;
+        wal.followers().forEach(follower -> watched.add(new Watched(follower)));
+        countedTo = new WalPosition(Arrays.stream(positions()).min().orElse(wal.durable().bytes()));
+    }
+
+    /// Begins to measure. Call this when all followers are open, and before the writer runs.
+    public static FollowerBacklogs of(Wal wal, Clocks clocks, Metrics metrics) {
+        FollowerBacklogs backlogs = new FollowerBacklogs(wal, clocks, metrics);
+        wal.listen((first, end, rows, arrivalNanos) -> {
+            backlogs.add(backlogs.present, first, end, rows, arrivalNanos);
+            metrics.walRows.inc(rows);
+        });
+        metrics.sample(backlogs::sample);
+        return backlogs;
+    }
+
+    @Override
+    public boolean step() {
+        if (hasCountedAll) {
+            return false;
+        }
+        WalPast past = new WalPast(wal);
+        WalPosition from = countedTo;
+        countedTo = past.segmentEndAfter(from);
+        hasCountedAll = countedTo.equals(from);
+        try {
+            past.listSegmentAt(from, (first, end, rows, arrivalNanos) -> add(earlier, first, end, rows, arrivalNanos));
+        } catch (IOException e) {
+            // The followers read the same files, and raise the alarm.
+            LOG.log(Level.WARNING, "rows missing from the metrics of the backlog: first={0} end={1} reason={2}",
+                    new Object[] {from, countedTo, e});
+        }
+        return !hasCountedAll;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        clocks.pause(maxNanos);
+    }
+
+    private synchronized void add(RowRuns runs, long first, long end, int rows, long arrivalNanos) {
+        if (rows == 0) {
+            return;
+        }
+        runs.add(first, end, rows, arrivalNanos);
+        for (Watched each : watched) {
+            each.rows += first >= each.startPosition ? rows : 0;
+        }
+    }
+
+    private long[] positions() {
+        return watched.stream().mapToLong(each -> each.follower.doneBytes()).toArray();
+    }
+
+    private void sample() {
+        watched.forEach(this::sample);
+        metrics.walBytes.labelValues("used").set(wal.neededBytes());
+        metrics.walBytes.labelValues("limit").set(wal.maxBytes());
+    }
+
+    private synchronized void sample(Watched each) {
+        Follower follower = each.follower;
+        long position = follower.doneBytes();
+        long rows = earlier.rowsFrom(position) + present.rowsFrom(position);
+        OptionalLong ofEarlier = earlier.firstArrivalFrom(position);
+        OptionalLong oldest = ofEarlier.isPresent() ? ofEarlier : present.firstArrivalFrom(position);
+        long ageNanos = oldest.isPresent() ? Math.max(0, follower.nowNanos() - oldest.getAsLong()) : 0;
+        long finished = Math.max(each.finishedRows, each.rows - rows);
+
+        metrics.followerLagBytes.labelValues(follower.name()).set(follower.lagBytes());
+        metrics.followerLagRows.labelValues(follower.name()).set(rows);
+        metrics.followerOldestSeconds.labelValues(follower.name()).set(ageNanos / 1e9);
+        metrics.followerRows.labelValues(follower.name()).inc(finished - each.finishedRows);
+        each.finishedRows = finished;
+    }
+}

@@ -1,0 +1,58 @@
+package io.openwit.wal.ingest;
+
+import io.openwit.base.disk.UnreadableSectorException;
+import io.openwit.base.model.Clocks;
+import io.openwit.wal.LostSectors;
+import io.openwit.wal.WalFullException;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
+
+/// Retries the opening of the WAL while its disk is full or unreadable.
+public final class WalOpening {
+    private static final Logger LOG = Logger.getLogger(WalOpening.class.getName());
+
+    /// Pause between two tries to open a WAL that has no room.
+    private static final long RETRY_MILLIS = 1_000;
+
+    /// Limits how long a start waits for one unreadable place on the disk, in units of [LostSectors#PATIENCE_NANOS]. A
+    /// place that stays unreadable for longer is not lost: the whole volume is away.
+    private static final int MAX_PATIENCES = 4;
+
+    /// One try to open the WAL, or to recover from it.
+    public interface Opening<T> {
+        T open() throws IOException;
+    }
+
+    private WalOpening() {}
+
+    /// Opens the WAL, and waits if the disk is not ready. If the volume has no room for the first segment, it waits as
+    /// long as it takes, so that freeing room is all that the operator has to do. If a place cannot be read, it waits
+    /// until it is known whether the place is lost.
+    public static <T> T retry(Clocks clocks, Opening<T> opening) throws IOException, InterruptedException {
+        long began = clocks.monotonicNanos();
+        String unreadable = "";
+        String said = "";
+        while (true) {
+            String why;
+            try {
+                return opening.open();
+            } catch (WalFullException e) {
+                why = "the node waits for room: " + e.getMessage();
+            } catch (UnreadableSectorException e) {
+                if (!e.place().equals(unreadable)) {
+                    unreadable = e.place();
+                    began = clocks.monotonicNanos();
+                } else if (clocks.monotonicNanos() - began > MAX_PATIENCES * LostSectors.PATIENCE_NANOS) {
+                    throw e;
+                }
+                why = "the node waits for its disk: " + e.getMessage();
+            }
+            if (!why.equals(said)) {
+                LOG.warning(why);
+                said = why;
+            }
+            TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,306 @@
+package io.openwit.wal.ingest;
+
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.BatchTrace;
+import io.openwit.base.telemetry.LoopTimes.State;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.SpanAttribute;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalClock;
+import io.openwit.wal.WalFullException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Takes all batches that wait, judges their rows, writes them as one group, forces once, and answers them.
+///
+/// There is no timer: batches that arrive during a force are the next group. Stepped by the thread `wal-writer`, a
+/// platform thread that is never interrupted.
+final class WriteLoop implements Stepper {
+    private static final Logger LOG = Logger.getLogger(WriteLoop.class.getName());
+
+    /// After this time without a group the WAL gets an end mark.
+    private static final long IDLE_NANOS = 1_000_000_000L;
+
+    private final Wal wal;
+    private final Judge judge;
+    private final WriteQueue queue;
+    private final TenantBacklog backlog;
+    private final ThrottleWatch throttles;
+    private final Fencing fencing;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Runnable onPoison;
+    private final Wakeup wakeup = new Wakeup();
+    private final Questions questions = new Questions();
+    private final Group group;
+    private long lastWriteNanos;
+
+    /// Null unless answers wait for a copy of the WAL.
+    private @Nullable CopyWait copy;
+
+    /// The position behind the last batch.
+    private long writtenEnd;
+    private volatile boolean poisoned;
+
+    /// The size of the last batch for which the WAL had no room; 0 if it has room again.
+    private volatile long lackingBytes;
+
+    WriteLoop(
+            Wal wal,
+            Judge judge,
+            WriteQueue queue,
+            TenantBacklog backlog,
+            ThrottleWatch throttles,
+            Fencing fencing,
+            Clocks clocks,
+            Telemetry telemetry,
+            Runnable onPoison) {
+        this.wal = wal;
+        this.judge = judge;
+        this.queue = queue;
+        this.backlog = backlog;
+        this.throttles = throttles;
+        this.fencing = fencing;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        this.onPoison = onPoison;
+        group = new Group(wal);
+        writtenEnd = wal.durable().bytes();
+        lastWriteNanos = clocks.monotonicNanos();
+    }
+
+    /// Makes all answers wait for the copy. Call this before the first step.
+    void await(CopyWait newCopy) {
+        copy = newCopy;
+    }
+
+    /// Tells the writer that a batch waits in the queue. Thread-safe.
+    void wake() {
+        wakeup.wake();
+    }
+
+    /// Passes the question of a gateway to the writer. Thread-safe.
+    Future<Optional<RowMask>> ask(BatchHeader header) {
+        Future<Optional<RowMask>> answer = questions.add(header);
+        wakeup.wake();
+        return answer;
+    }
+
+    /// Leaves all open and later questions without an answer. Thread-safe.
+    void endQuestions() {
+        questions.close();
+    }
+
+    /// Notes that a batch was refused for lack of room. The loop counts as blocked until it would fit. Thread-safe.
+    void lacksRoom(long frameBytes) {
+        lackingBytes = frameBytes;
+    }
+
+    boolean poisoned() {
+        return poisoned;
+    }
+
+    @Override
+    public boolean step() {
+        if (poisoned) {
+            failAll();
+            return false;
+        }
+        try {
+            answerQuestions();
+            queue.take(group, wal.erased());
+            if (group.isEmpty()) {
+                judge.report();
+                return markEndIfIdle();
+            }
+            write();
+            return true;
+        } catch (Throwable e) {
+            // After any failure it is unknown which bytes are durable.
+            poison(e);
+            return false;
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        long needed = lackingBytes;
+        if (needed > 0 && wal.whyNoRoom(needed) != null) {
+            telemetry.loopTimes().enter(State.BLOCKED);
+        } else if (needed > 0) {
+            lackingBytes = 0;
+        }
+        wakeup.await(wal.hasEndMark() ? maxNanos : Math.min(maxNanos, IDLE_NANOS));
+    }
+
+    /// Runs between two groups, when every fingerprint in the windows belongs to a forced frame.
+    private void answerQuestions() {
+        if (questions.isEmpty()) {
+            return;
+        }
+        // A node that drains writes no group, and its fingerprints must expire nevertheless.
+        judge.moveTo(wal.stamp().logAgeNanos());
+        questions.answer(this::answer);
+    }
+
+    private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
+        // The WAL of a replaced process may never reach storage.
+        Optional<RowMask> known = fencing.whyNot() == null ? Optional.of(judge.recognise(header)) : Optional.empty();
+        if (copy == null || known.map(RowMask::isEmpty).orElse(true)) {
+            answer.accept(known);
+        } else if (copy.whyNoMore() != null) {
+            answer.accept(Optional.empty());
+        } else {
+            // Another node acknowledges these rows as duplicates, so their originals must have their copy.
+            copy.hold(writtenEnd, 1, whyNot -> answer.accept(whyNot == null ? known : Optional.empty()));
+        }
+    }
+
+    private void write() throws IOException {
+        String whyNot = fencing.whyNot();
+        if (whyNot != null) {
+            // The clients of batches that waited during a pause have sent them to the successor meanwhile.
+            answerAll(new Outcome.Unavailable(whyNot));
+            finish(0);
+            return;
+        }
+        long began = clocks.monotonicNanos();
+        if (wal.clock().suspect()) {
+            group.batches().forEach(pending -> wal.clock().witness(pending.batch().header().maxTime()));
+        }
+        WalClock.Stamp stamp = wal.stamp();
+        Judge.Mark before = judge.mark();
+        group.judge(judge, stamp);
+        judge.report();
+        try {
+            writtenEnd = wal.append(stamp, group.entries()).bytes();
+        } catch (WalFullException e) {
+            judge.withdraw(before);
+            refuse(e);
+            return;
+        }
+        try (Telemetry.Timing timing = telemetry.begin(Stage.FORCE)) {
+            long forcing = clocks.monotonicNanos();
+            wal.force();
+            telemetry.metrics().walForceSeconds.observe((clocks.monotonicNanos() - forcing) / 1e9);
+            trace(timing);
+        }
+        backlog.wrote(group.entries());
+        lastWriteNanos = clocks.monotonicNanos();
+        accept(lastWriteNanos);
+        finish(lastWriteNanos - began);
+    }
+
+    /// Tells each batch of the group its trace, and adds the force to the traces that are sampled.
+    private void trace(Telemetry.Timing force) {
+        if (!telemetry.spans().isOn()) {
+            return;
+        }
+        List<PendingBatch> batches = group.batches();
+        BatchId last = wal.lastId();
+        long sequence = last.sequence() - batches.size();
+        for (PendingBatch pending : batches) {
+            BatchId id = new BatchId(last.node(), last.incarnation(), last.epoch(), ++sequence);
+            BatchTrace trace = telemetry.spans().batch(pending.batch().header(), id);
+            pending.appended(trace);
+            if (trace.isSampled()) {
+                telemetry.share(force, trace).with(SpanAttribute.BATCHES, batches.size()).close();
+            }
+        }
+    }
+
+    private void refuse(WalFullException cause) {
+        LOG.log(Level.FINE, "group refused: batches={0} {1}", new Object[] {
+            group.batches().size(), cause.getMessage()
+        });
+        throttles.noRoom("the WAL is full: " + cause.getMessage(), group.bytes());
+        answerAll(new Outcome.Throttled(false, wal.retryAfterNoRoom(), "the WAL is full"));
+        finish(0);
+    }
+
+    private void answerAll(Outcome outcome) {
+        for (PendingBatch pending : group.batches()) {
+            pending.answer(outcome);
+        }
+    }
+
+    private void accept(long now) {
+        countBatches();
+        for (PendingBatch pending : group.batches()) {
+            telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
+        }
+        Acceptance acceptance = new Acceptance(group);
+        if (copy == null) {
+            acceptance.give(telemetry, now);
+        } else {
+            acceptance.giveAfterCopy(copy, writtenEnd, telemetry, clocks);
+        }
+    }
+
+    /// Counts consecutive batches of one tenant and signal with one update of the metric.
+    private void countBatches() {
+        List<PendingBatch> batches = group.batches();
+        int from = 0;
+        for (int i = 1; i <= batches.size(); i++) {
+            BatchHeader first = batches.get(from).batch().header();
+            BatchHeader next = i < batches.size() ? batches.get(i).batch().header() : null;
+            if (next == null || !next.tenant().equals(first.tenant()) || next.signal() != first.signal()) {
+                Metrics metrics = telemetry.metrics();
+                metrics.batches.labelValues(metrics.tenant(first.tenant()), first.signal().label()).inc(i - from);
+                from = i;
+            }
+        }
+    }
+
+    /// @param nanos the time that it took to write the group; 0 if it was not written
+    private void finish(long nanos) {
+        queue.answered(group.bytes(), nanos);
+        group.clear();
+    }
+
+    private boolean markEndIfIdle() throws IOException {
+        if (wal.clock().needsStamp()) {
+            // A jump of the clock and the operator's confirmation take effect with the next stamp. While the WAL is
+            // idle or full, no group brings one.
+            wal.stamp();
+        }
+        if (wal.hasEndMark() || clocks.monotonicNanos() - lastWriteNanos < IDLE_NANOS) {
+            return false;
+        }
+        wal.markEnd(wal.stamp());
+        return wal.hasEndMark();
+    }
+
+    private void poison(Throwable cause) {
+        poisoned = true;
+        endQuestions();
+        LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop", cause);
+        telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + cause);
+        failAll();
+        onPoison.run();
+    }
+
+    /// Answers every batch that has no answer: those of the group, and those in the queue.
+    private void failAll() {
+        do {
+            answerAll(new Outcome.Unavailable("the WAL of this node failed"));
+            finish(0);
+            queue.take(group, wal.erased());
+        } while (!group.isEmpty());
+    }
+}

@@ -1,0 +1,5 @@
+/// The ingest node: admits batches, judges duplicates, appends batches to the WAL and answers them.
+@NullMarked
+package io.openwit.wal.ingest;
+
+import org.jspecify.annotations.NullMarked;

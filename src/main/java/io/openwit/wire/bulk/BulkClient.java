@@ -1,0 +1,480 @@
+package io.openwit.wire.bulk;
+
+import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Recogniser;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.net.GrpcChannels;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wire.bulk.AppendResponse.Hello;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Sends batches to one ingest node over one gRPC stream, and questions over another.
+///
+/// When the stream has ended, the next batch or the next [#step] opens another one. Between attempts there is a random
+/// pause, which doubles with every failure. During the pause each batch is answered *Unavailable* at once.
+///
+/// [#consume] and [#recognise] are thread-safe. [#step] and [#awaitWork] belong to one thread, which keeps the node
+/// connected while no batch is sent.
+public final class BulkClient implements BatchConsumer, Recogniser, Stepper, AutoCloseable {
+    /// After this much silence a ping probes the connection.
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
+    /// A connection that does not answer a ping for this long is closed.
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
+
+    /// The alarm for a node that did not answer ends after this time, if the node is connected again and no batch was
+    /// sent to it.
+    private static final long QUIET_NANOS = 60_000_000_000L;
+
+    /// A member that has been connected raises the alarm only after it has been away for this long. If it was stopped,
+    /// gossip tells that sooner, and this client is closed.
+    static final Duration GOODBYE = Duration.ofSeconds(3);
+
+    private static final int MAX_RESPONSE_BYTES = 1 << 16;
+
+    /// The longest sleep of [#awaitHello] between two looks.
+    private static final long LOOK_NANOS = 100_000_000L;
+
+    private static final Logger LOG = Logger.getLogger(BulkClient.class.getName());
+
+    private final BulkClientConfig config;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final RandomGenerator random;
+    private final ManagedChannel channel;
+    private final QuestionClient questions;
+    private final NodeHealth health;
+    private final HangWatch hangs;
+    private final Duration helloTimeout;
+    private final Wakeup wakeup = new Wakeup();
+    private final ReentrantLock connecting = new ReentrantLock();
+    private volatile @Nullable ClientStream stream;
+    private volatile @Nullable Hello hello;
+    private volatile String failure = "not connected yet";
+    private volatile boolean closed;
+
+    /// Whether the node did not answer a batch in time. Until it answers one, batches are sent to it one at a time.
+    private volatile boolean doubtful;
+
+    private volatile long connectedNanos;
+    private final AtomicBoolean trying = new AtomicBoolean();
+    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicLong accepted = new AtomicLong();
+
+    /// Whether the last attempt to connect failed.
+    private volatile boolean failing;
+
+    // These fields are guarded by `connecting`. [#awaitWork] reads retryNanos without it, where a stale value does no
+    // harm.
+    private volatile long retryNanos;
+    private int failures;
+    private long firstFailureNanos;
+
+    /// @param virtualThreads run gRPC's callbacks
+    public BulkClient(
+            BulkClientConfig config,
+            Clocks clocks,
+            Telemetry telemetry,
+            Executor virtualThreads,
+            RandomGenerator random) {
+        this(config, clocks, telemetry, virtualThreads, random, HangWatch.HELLO_TIMEOUT);
+    }
+
+    /// @param helloTimeout after which a node hangs that also does not answer batches
+    BulkClient(
+            BulkClientConfig config,
+            Clocks clocks,
+            Telemetry telemetry,
+            Executor virtualThreads,
+            RandomGenerator random,
+            Duration helloTimeout) {
+        this.helloTimeout = helloTimeout;
+        this.config = config;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        this.random = random;
+        health = new NodeHealth(clocks);
+        hangs = new HangWatch(clocks);
+        retryNanos = clocks.monotonicNanos();
+        ChannelCredentials credentials = config.tls()
+                .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
+                .orElseGet(InsecureChannelCredentials::create);
+        channel = GrpcChannels.to(config.host(), config.port(), credentials, Optional.empty())
+                .executor(virtualThreads)
+                .flowControlWindow(BulkMethod.WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_RESPONSE_BYTES)
+                .keepAliveTime(KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                .disableRetry()
+                .build();
+        questions = new QuestionClient(channel, config.address());
+    }
+
+    /// Gives no answer while the node is not connected.
+    @Override
+    public Future<Optional<RowMask>> recognise(BatchHeader header) {
+        return connected() ? questions.recognise(header) : NO_ANSWER;
+    }
+
+    @Override
+    public Outcome consume(Batch batch) {
+        waiting.incrementAndGet();
+        try {
+            Outcome outcome = send(batch);
+            if (outcome instanceof Accepted) {
+                accepted.incrementAndGet();
+            }
+            return outcome;
+        } finally {
+            waiting.decrementAndGet();
+        }
+    }
+
+    /// Whether a batch waits for the node.
+    public boolean isAwaited() {
+        return waiting.get() > 0;
+    }
+
+    public long acceptedBatches() {
+        return accepted.get();
+    }
+
+    private Outcome send(Batch batch) {
+        long bytes = AppendRequest.bytesOf(batch);
+        if (bytes > AppendRequest.MAX_BYTES) {
+            return new Rejected(
+                    Refusal.TOO_LARGE, "a batch of " + bytes + " bytes is more than " + AppendRequest.MAX_BYTES);
+        }
+        // After a failed attempt only the thread that connects waits. All others answer Unavailable at once.
+        ClientStream live = liveStream(failing ? 0 : config.connectTimeout().toNanos());
+        if (live == null) {
+            return new Unavailable("ingest node " + config.address() + " cannot be reached: " + failure);
+        }
+        // A batch that waits for a node that hangs holds memory that batches for other nodes need.
+        boolean isTry = doubtful && !live.isAnswering();
+        if (isTry && !trying.compareAndSet(false, true)) {
+            return new Unavailable(
+                    "ingest node " + config.address() + " does not answer, and is tried with one batch at a time");
+        }
+        try {
+            Outcome outcome = live.send(batch, config.answerTimeout());
+            judge(live, outcome);
+            return outcome;
+        } finally {
+            judge(live);
+            if (isTry) {
+                trying.set(false);
+            }
+        }
+    }
+
+    private void judge(ClientStream used, Outcome outcome) {
+        switch (outcome) {
+            case Accepted _ -> health.answered();
+            case Rejected rejected -> health.answered();
+            case Throttled throttled -> {
+            } // may come from this side, because there was no room to send the batch
+            case Unavailable unavailable -> {
+                // All batches in a stream that ends are one failure.
+                if (used.alive() || used.isFirstToFail()) {
+                    health.failed();
+                }
+            }
+        }
+    }
+
+    private void judge(ClientStream used) {
+        if (used != stream) {
+            return; // a late answer of an earlier stream says nothing about this one
+        }
+        if (used.isSilent()) {
+            doubtful = true;
+            raiseAlarm("ingest node " + config.address() + " is connected and has not answered for "
+                    + config.answerTimeout().toMillis() + " ms: it is tried with one batch at a time");
+        } else if (doubtful && used.isAnswering()) {
+            doubtful = false;
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
+        }
+    }
+
+    /// Whether the last requests to the node failed, one after the other. See [NodeHealth].
+    public boolean isFailing() {
+        return health.isFailing(connected());
+    }
+
+    /// Ends the stream, because the node is lost. The batches without an answer are *Unavailable* at once, and can go
+    /// to another node. The next batch, or the next [#step], connects again.
+    public void abandon(String why) {
+        ClientStream present = stream;
+        if (present != null) {
+            present.giveUp(why);
+        }
+    }
+
+    /// Whether there is a stream to the node.
+    public boolean connected() {
+        ClientStream present = stream;
+        return present != null && present.alive();
+    }
+
+    /// Waits until the node has sent its first hello, and connects if there is no stream.
+    ///
+    /// @return whether it has
+    public boolean awaitHello(Duration limit) throws InterruptedException {
+        long start = clocks.monotonicNanos();
+        while (hello == null && clocks.monotonicNanos() - start < limit.toNanos() && !closed) {
+            if (liveStream() == null) {
+                TimeUnit.NANOSECONDS.sleep(Math.clamp(retryNanos - clocks.monotonicNanos(), 1, LOOK_NANOS));
+            }
+        }
+        return hello != null;
+    }
+
+    /// Whether the node has sent a hello.
+    public boolean isKnown() {
+        return hello != null;
+    }
+
+    /// The key of all fingerprints, from the node's first hello.
+    ///
+    /// @throws IllegalStateException there was no hello yet
+    public FingerprintKey fingerprintKey() {
+        return said().key();
+    }
+
+    /// The node's name.
+    ///
+    /// @throws IllegalStateException there was no hello yet
+    public NodeId nodeId() {
+        return said().node();
+    }
+
+    private Hello said() {
+        Hello said = hello;
+        if (said == null) {
+            throw new IllegalStateException("ingest node " + config.address() + " has not said hello: " + failure);
+        }
+        return said;
+    }
+
+    /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout. If other nodes
+    /// can take the batches of this one, also looks whether it hangs.
+    @Override
+    public boolean step() {
+        ClientStream present = stream;
+        if (present != null && config.node().isPresent() && hangs.isDue(present.oldest()) && !saysHello()) {
+            health.hangs();
+            present.giveUp("the node answers neither batches nor a hello");
+        }
+        if (doubtful && !trying.get() && connected() && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
+            doubtful = false;
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address()); // no batch has waited for an answer since
+        }
+        if (closed || connected() || clocks.monotonicNanos() - retryNanos < 0) {
+            return false;
+        }
+        return liveStream() != null;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        long nanos = connected() || closed ? maxNanos : Math.min(maxNanos, retryNanos - clocks.monotonicNanos());
+        if (nanos > 0) {
+            wakeup.await(nanos);
+        }
+    }
+
+    @Override
+    public void close() {
+        endAlarms();
+        ClientStream present = stream;
+        if (present != null) {
+            present.giveUp("the gateway is stopping");
+        }
+        channel.shutdownNow();
+        wakeup.wake();
+    }
+
+    /// Synchronised with [#raiseAlarm], because nothing would clear an alarm that is raised later.
+    private synchronized void endAlarms() {
+        closed = true;
+        telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
+    }
+
+    private synchronized void raiseAlarm(String detail) {
+        if (!closed) {
+            telemetry.alarms().raise(Alarm.INGEST_NODE_UNREACHABLE, config.address(), detail);
+        }
+    }
+
+    /// The stream. If there is none, it is opened now.
+    ///
+    /// @return null if that fails, if the pause is not over, or if another thread takes too long to open it
+    @Nullable
+    ClientStream liveStream() {
+        return liveStream(config.connectTimeout().toNanos());
+    }
+
+    /// @param patienceNanos how long to wait for another thread that opens the stream
+    private @Nullable ClientStream liveStream(long patienceNanos) {
+        ClientStream present = stream;
+        if (present != null && present.alive()) {
+            return present;
+        }
+        try {
+            if (!connecting.tryLock(patienceNanos, TimeUnit.NANOSECONDS)) {
+                return null;
+            }
+            try {
+                present = stream;
+                if (present != null && present.alive()) {
+                    return present;
+                }
+                return closed || clocks.monotonicNanos() - retryNanos < 0 ? null : connect();
+            } finally {
+                connecting.unlock();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return null;
+        }
+    }
+
+    /// Whether the node answers a further stream. This takes at most [#helloTimeout].
+    private boolean saysHello() {
+        ClientStream further = newStream();
+        try {
+            further.open(headers(), helloTimeout);
+            further.giveUp("the node has said hello");
+            return true;
+        } catch (StreamFailedException | UncheckedIOException e) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return true;
+        }
+    }
+
+    private ClientStream newStream() {
+        return new ClientStream(
+                channel.newCall(BulkMethod.CLIENT, CallOptions.DEFAULT),
+                config.maxBytesInFlight(),
+                telemetry.metrics(),
+                config.address());
+    }
+
+    private Metadata headers() {
+        Metadata headers = new Metadata();
+        String token = config.token().get();
+        if (!token.isEmpty()) {
+            headers.put(BulkMethod.AUTHORIZATION, BulkMethod.BEARER + token);
+        }
+        return headers;
+    }
+
+    private @Nullable ClientStream connect() throws InterruptedException {
+        // This class pauses between attempts, so the channel must not pause as well.
+        channel.resetConnectBackoff();
+        ClientStream fresh = newStream();
+        try {
+            Metadata headers = headers();
+            Hello said = fresh.open(BulkMethod.copy(headers), config.connectTimeout());
+            if (config.node().isPresent() && !config.node().get().equals(said.node())) {
+                String why = config.address() + " is ingest node " + said.node() + " and not " + config.node().get()
+                        + ": set networking.advertise_address and ingest_node.bind of " + config.node().get()
+                        + " to an address that this machine can reach";
+                fresh.giveUp(why);
+                throw new StreamFailedException(why);
+            }
+            questions.reconnected(headers);
+            connected(fresh, said);
+            return fresh;
+        } catch (StreamFailedException | UncheckedIOException e) {
+            failed(String.valueOf(e.getMessage()));
+            return null;
+        }
+    }
+
+    private void connected(ClientStream fresh, Hello said) {
+        Hello before = hello;
+        if (before == null) {
+            hello = said;
+        } else if (!before.key().equals(said.key())) {
+            telemetry
+                    .alarms()
+                    .raise(
+                            Alarm.FINGERPRINT_KEY_CHANGED,
+                            "ingest node " + config.address() + " has another fingerprint key than before; restart this"
+                                    + " gateway, or duplicates that it sends will not be recognised");
+        }
+        // There is a pause after success too, because a node may say hello and end the stream at once.
+        failures = 0;
+        pause();
+        connectedNanos = clocks.monotonicNanos();
+        stream = fresh;
+        telemetry.metrics().bulkConnects.labelValues(config.address(), "connected").inc();
+        failing = false;
+        if (!doubtful) {
+            telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
+        }
+        LOG.log(Level.INFO, "ingest node connected: address={0} node={1}", new Object[] {
+            config.address(), said.node()
+        });
+    }
+
+    private void failed(String why) {
+        failure = why;
+        failing = true;
+        health.failed();
+        pause();
+        if (failures++ == 0) {
+            firstFailureNanos = clocks.monotonicNanos();
+        }
+        telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();
+        boolean mayHaveBeenStopped = config.node().isPresent()
+                && hello != null
+                && clocks.monotonicNanos() - firstFailureNanos < GOODBYE.toNanos();
+        if (!mayHaveBeenStopped) {
+            raiseAlarm(why);
+        }
+    }
+
+    private void pause() {
+        long pauseNanos = new Backoff(config.minBackoff(), config.maxBackoff()).pauseNanos(failures);
+        retryNanos = clocks.monotonicNanos() + (long) (pauseNanos * (0.5 + random.nextDouble()));
+    }
+}

@@ -1,0 +1,86 @@
+package io.openwit.wire.bulk;
+
+import io.openwit.base.model.NodeId;
+import io.openwit.base.tls.ClientTls;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// How a gateway reaches one ingest node.
+///
+/// @param token returns a node's token; empty if the ingest node asks for none. It is called for each new stream,
+///     because tokens are renewed, and may throw an [java.io.UncheckedIOException]
+/// @param maxBytesInFlight the size of all batches without an answer; a larger batch is sent alone
+/// @param answerTimeout how long a batch waits for room, and then for its answer; if no answer comes, the stream is
+///     ended
+/// @param connectTimeout how long connecting may take, including the node's hello
+/// @param minBackoff the average pause after the first failed attempt; it doubles with every further one
+/// @param maxBackoff the longest average pause
+/// @param tls empty for a node without TLS
+/// @param node the node that is expected at the address; empty if any node will do
+public record BulkClientConfig(
+        String host,
+        int port,
+        Supplier<String> token,
+        long maxBytesInFlight,
+        Duration answerTimeout,
+        Duration connectTimeout,
+        Duration minBackoff,
+        Duration maxBackoff,
+        Optional<ClientTls> tls,
+        Optional<NodeId> node) {
+    public static final long DEFAULT_MAX_BYTES_IN_FLIGHT = 16L << 20;
+    public static final Duration DEFAULT_ANSWER_TIMEOUT = Duration.ofSeconds(10);
+    public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    public static final Duration DEFAULT_MIN_BACKOFF = Duration.ofMillis(100);
+
+    /// Short, because requests are refused until the next attempt, even if the node is back.
+    public static final Duration DEFAULT_MAX_BACKOFF = Duration.ofSeconds(1);
+
+    public BulkClientConfig {
+        if (maxBytesInFlight < 1) {
+            throw new IllegalArgumentException("maxBytesInFlight is not positive: " + maxBytesInFlight);
+        }
+    }
+
+    /// Without TLS, for any node.
+    public BulkClientConfig(
+            String host,
+            int port,
+            Supplier<String> token,
+            long maxBytesInFlight,
+            Duration answerTimeout,
+            Duration connectTimeout,
+            Duration minBackoff,
+            Duration maxBackoff) {
+        this(
+                host, port, token, maxBytesInFlight, answerTimeout, connectTimeout, minBackoff, maxBackoff,
+                Optional.empty(), Optional.empty());
+    }
+
+    /// With the default limits.
+    public static BulkClientConfig of(
+            String host, int port, Supplier<String> token, Optional<ClientTls> tls, Optional<NodeId> node) {
+        return new BulkClientConfig(
+                host,
+                port,
+                token,
+                DEFAULT_MAX_BYTES_IN_FLIGHT,
+                DEFAULT_ANSWER_TIMEOUT,
+                DEFAULT_CONNECT_TIMEOUT,
+                DEFAULT_MIN_BACKOFF,
+                DEFAULT_MAX_BACKOFF,
+                tls,
+                node);
+    }
+
+    /// The address as `host:port`, which names the node in metrics and messages.
+    public String address() {
+        return host + ":" + port;
+    }
+
+    @Override
+    public String toString() {
+        return "BulkClientConfig[" + address() + "]";
+    }
+}

@@ -1,0 +1,204 @@
+package io.openwit.wire.bulk;
+
+import io.grpc.Grpc;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Recogniser;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.net.GrpcPort;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.wire.bulk.AppendResponse.Answer;
+import io.openwit.wire.bulk.AppendResponse.Hello;
+import io.openwit.wire.bulk.AppendResponse.Recognised;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their questions go to a
+/// [Recogniser]. Thread-safe.
+///
+/// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
+/// before any message is read.
+public final class BulkServer implements AutoCloseable {
+    /// The name of this door in the audit file.
+    private static final String DOOR = "bulk";
+
+    private static final String NO_TOKEN = "a node's token or certificate is needed here";
+    private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the ingest node is stopping");
+    private static final Status REVOKED =
+            Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
+    private static final AppendResponse NO_ANSWER = new Answer(new Unavailable("the node does not answer questions"));
+
+    private static final Duration MIN_KEEP_ALIVE = Duration.ofSeconds(5);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration LAST_WAIT = Duration.ofSeconds(1);
+    private static final int MAX_STREAMS_PER_CONNECTION = 16;
+    private static final long MAX_QUESTION_BYTES = 8 << 20;
+    private static final int MAX_RESETS = 200;
+    private static final int MAX_RESETS_SECONDS = 30;
+
+    private final Predicate<String> nodeToken;
+    private final Executor virtualThreads;
+    private final Telemetry telemetry;
+    private final Hello hello;
+    private final Server server;
+    private final Set<ServerStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean draining;
+
+    /// @param node the name that gateways get in the handshake, together with the key
+    /// @param nodeToken tells whether a token is a node's; gets an empty text if the gateway sent none
+    /// @param virtualThreads run the batches, one thread each, and gRPC's callbacks
+    public BulkServer(
+            BulkServerConfig config,
+            NodeId node,
+            FingerprintKey key,
+            BatchConsumer consumer,
+            Recogniser recogniser,
+            Predicate<String> nodeToken,
+            Telemetry telemetry,
+            Executor virtualThreads) {
+        this.nodeToken = nodeToken;
+        this.virtualThreads = virtualThreads;
+        this.telemetry = telemetry;
+        hello = new Hello(node, key);
+        ServerCallHandler<byte[], AppendResponse> batches = serving(
+                message -> new Answer(consumer.consume(AppendRequest.decode(message))), config.maxQueuedBytes());
+        // Questions have room of their own, because resources move away from a node when its queue is full.
+        ServerCallHandler<byte[], AppendResponse> questions = serving(
+                message -> answer(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
+        ServerCredentials credentials = config.tls()
+                .map(tls -> tls.forGrpc(DOOR, telemetry.audit()))
+                .orElseGet(InsecureServerCredentials::create);
+        server = GrpcPort.builder(new InetSocketAddress(config.bind(), config.port()), credentials)
+                .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
+                        .addMethod(BulkMethod.SERVER, batches)
+                        .addMethod(BulkMethod.QUESTIONS_SERVER, questions)
+                        .build())
+                .executor(virtualThreads)
+                .flowControlWindow(BulkMethod.WINDOW_BYTES)
+                .maxInboundMessageSize(config.maxMessageBytes())
+                .maxConcurrentCallsPerConnection(MAX_STREAMS_PER_CONNECTION)
+                .maxRstFramesPerWindow(MAX_RESETS, MAX_RESETS_SECONDS)
+                .handshakeTimeout(HANDSHAKE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                .permitKeepAliveTime(MIN_KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .build();
+    }
+
+    /// @throws IOException the address cannot be bound
+    public BulkServer start() throws IOException {
+        server.start();
+        return this;
+    }
+
+    /// The port in use, also if the configuration asks for a free one.
+    public int port() {
+        return server.getPort();
+    }
+
+    /// Takes no more batches, answers those that have arrived, and stops. Streams that need longer than `drain` are
+    /// cut.
+    public void close(Duration drain) {
+        server.shutdown();
+        draining = true;
+        streams.forEach(stream -> stream.finish(STOPPING));
+        try {
+            if (!server.awaitTermination(drain.toNanos(), TimeUnit.NANOSECONDS)) {
+                server.shutdownNow();
+                server.awaitTermination(LAST_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            server.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Cuts all streams at once.
+    @Override
+    public void close() {
+        close(Duration.ZERO);
+    }
+
+    /// @param maxQueuedBytes the size of the requests without a response, over all streams of this service
+    private ServerCallHandler<byte[], AppendResponse> serving(ServerStream.Service service, long maxQueuedBytes) {
+        ReadBudget budget = new ReadBudget(maxQueuedBytes, telemetry.metrics());
+        return (call, headers) -> open(call, headers, service, budget);
+    }
+
+    private static AppendResponse answer(Future<Optional<RowMask>> question) {
+        try {
+            return question.get()
+                    .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
+                    .orElse(NO_ANSWER);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return NO_ANSWER;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a question failed instead of ending without an answer", e);
+        }
+    }
+
+    private ServerCall.Listener<byte[]> open(
+            ServerCall<byte[], AppendResponse> call,
+            Metadata headers,
+            ServerStream.Service service,
+            ReadBudget budget) {
+        boolean certified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
+        String token = token(headers);
+        BooleanSupplier hasAccess = () -> certified || nodeToken.test(token);
+        String client = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        if (!hasAccess.getAsBoolean()) {
+            telemetry.audit().accessRefused(DOOR, client, NO_TOKEN);
+            call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        ServerStream stream = new ServerStream(
+                call, client, hasAccess, service, virtualThreads, budget, telemetry.alarms(), streams::remove);
+        streams.add(stream);
+        stream.begin(hello);
+        if (draining) {
+            stream.finish(STOPPING);
+        }
+        return stream;
+    }
+
+    /// Ends the streams whose token has expired or was removed, after the answers to the batches that have arrived. The
+    /// caller repeats this every few seconds.
+    public void checkAccess() {
+        for (ServerStream stream : streams) {
+            if (!stream.hasAccess() && stream.finish(REVOKED)) {
+                telemetry.audit().accessRefused(DOOR, stream.client(), String.valueOf(REVOKED.getDescription()));
+            }
+        }
+    }
+
+    private static String token(Metadata headers) {
+        String authorization = headers.get(BulkMethod.AUTHORIZATION);
+        if (authorization == null
+                || !authorization.regionMatches(true, 0, BulkMethod.BEARER, 0, BulkMethod.BEARER.length())) {
+            return "";
+        }
+        return authorization.substring(BulkMethod.BEARER.length()).strip();
+    }
+}

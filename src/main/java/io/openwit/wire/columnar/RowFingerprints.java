@@ -1,0 +1,77 @@
+package io.openwit.wire.columnar;
+
+import java.util.Arrays;
+
+/// The fingerprints of an open batch's rows, and whether each row has an identity.
+final class RowFingerprints {
+    private long[] highs = new long[256];
+    private long[] lows = new long[256];
+    private boolean[] matchesAlone = new boolean[256];
+    private int count;
+
+    int count() {
+        return count;
+    }
+
+    long high(int row) {
+        return highs[row];
+    }
+
+    long low(int row) {
+        return lows[row];
+    }
+
+    boolean matchesAlone(int row) {
+        return matchesAlone[row];
+    }
+
+    void add(RowBlock rows) {
+        int end = count + rows.count;
+        if (end > highs.length) {
+            int capacity = Math.max(end, highs.length * 2);
+            highs = Arrays.copyOf(highs, capacity);
+            lows = Arrays.copyOf(lows, capacity);
+            matchesAlone = Arrays.copyOf(matchesAlone, capacity);
+        }
+        System.arraycopy(rows.high, 0, highs, count, rows.count);
+        System.arraycopy(rows.low, 0, lows, count, rows.count);
+        System.arraycopy(rows.matchesAlone, 0, matchesAlone, count, rows.count);
+        count = end;
+    }
+
+    void truncate(int rows) {
+        count = rows;
+    }
+
+    boolean allMatchAlone(int firstRow) {
+        for (int row = firstRow; row < count; row++) {
+            if (!matchesAlone[row]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Gives each row from `firstRow` on an identity: if it has none, mixes the name into its fingerprint.
+    void name(int firstRow, long nameHigh, long nameLow) {
+        for (int row = firstRow; row < count; row++) {
+            if (!matchesAlone[row]) {
+                highs[row] = Fingerprint.finish(highs[row] ^ nameHigh);
+                lows[row] = Fingerprint.finish(lows[row] ^ nameLow);
+                matchesAlone[row] = true;
+            }
+        }
+    }
+
+    /// Makes the fingerprints of equal rows from `firstRow` on different: mixes in the number of equal rows before. The
+    /// first one does not change.
+    void tellApart(int firstRow, RowOrdinals ordinals) {
+        for (int row = firstRow; row < count; row++) {
+            int ordinal = ordinals.next(highs[row], lows[row]);
+            if (ordinal > 0) {
+                highs[row] = Fingerprint.finish(highs[row] + ordinal);
+                lows[row] = Fingerprint.finish(lows[row] ^ (long) ordinal << 32);
+            }
+        }
+    }
+}

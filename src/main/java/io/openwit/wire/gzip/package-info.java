@@ -1,0 +1,5 @@
+/// The native library for gzip, which the doors and the outputs share.
+@NullMarked
+package io.openwit.wire.gzip;
+
+import org.jspecify.annotations.NullMarked;

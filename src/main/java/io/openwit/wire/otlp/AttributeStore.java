@@ -1,0 +1,328 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.Dictionary;
+import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.rules.Conversions;
+import io.openwit.wire.otlp.rules.KeyRule;
+import io.openwit.wire.otlp.rules.Secrets;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.rules.TextHashes;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Stores each attribute list as a map and adds it to a fingerprint. Lists with the same keys are processed together,
+/// position by position. Reused; not thread-safe.
+///
+/// ```
+/// open        makes room for all lists
+/// add …       once for each of the AlikeLists
+/// close       ends the maps
+/// ```
+final class AttributeStore {
+    private final RowState row;
+    private final Wire wire;
+    private final AnyValues values;
+    private final Fingerprint fingerprint;
+    private final ScalarTexts scalars;
+
+    /// JSON of nested values, and scratch space for other texts.
+    private final Bytes texts;
+
+    /// For each list: where its map begins, later where it ends; and the dictionary number of its types.
+    private int[] maps = new int[64];
+
+    private int[] types = new int[64];
+
+    /// For each list of a group: where its map begins, and the state of its fingerprint.
+    private int[] mapsFrom = new int[64];
+
+    private long[] highs = new long[64];
+    private long[] lows = new long[64];
+
+    /// For each value at one position: its dictionary key, and its number in the map's dictionary.
+    private TextKeys textKeys = new TextKeys(64);
+
+    private int[] numbers = new int[64];
+
+    AttributeStore(RowState row, Bytes texts) {
+        this.row = row;
+        this.texts = texts;
+        wire = row.wire;
+        values = row.values;
+        fingerprint = row.fingerprint;
+        scalars = new ScalarTexts(row.values);
+    }
+
+    /// Makes room for more lists.
+    void grow(int lists) {
+        maps = new int[lists];
+        types = new int[lists];
+        mapsFrom = new int[lists];
+        highs = new long[lists];
+        lows = new long[lists];
+        textKeys = new TextKeys(lists);
+        numbers = new int[lists];
+    }
+
+    void open(KeyList[] keysOf, int lists, MapColumn map) {
+        int size = 0;
+        for (int list = 0; list < lists; list++) {
+            maps[list] = size;
+            size += keysOf[list].names().count();
+        }
+        int start = map.open(size);
+        for (int list = 0; list < lists; list++) {
+            maps[list] += start;
+        }
+    }
+
+    /// Stores the lists of a group.
+    ///
+    /// @param members list numbers; those of the group are next to each other
+    /// @param letters with `contents`: the values
+    /// @param high with `low`: for each list, the fingerprint state of its owner; updated
+    void add(
+            AlikeLists group,
+            int[] members,
+            byte[] letters,
+            long[] contents,
+            MapColumn map,
+            DictColumn types,
+            long[] high,
+            long[] low) {
+        KeyList keyList = group.keys;
+        int first = group.membersAt;
+        int count = group.size;
+        keyList.enter(map);
+        for (int a = 0; a < count; a++) {
+            int list = members[first + a];
+            mapsFrom[a] = maps[list];
+            highs[a] = high[list];
+            lows[a] = low[list];
+        }
+        if (group.isDense) {
+            map.keys(keyList.numbers(), mapsFrom[0], count);
+        } else {
+            map.keys(keyList.numbers(), mapsFrom, count);
+        }
+        fingerprint.add(keyList.high(), keyList.low(), count, highs, lows);
+        for (int place = 0; place < keyList.count(); place++) {
+            storePlace(group, place, letters, contents, map);
+        }
+        int size = keyList.numbers().length;
+        int typesNumber = keyList.typesNumber(letters, group.valuesAt, group.stride, types);
+        for (int a = 0; a < count; a++) {
+            int list = members[first + a];
+            high[list] = highs[a];
+            low[list] = lows[a];
+            maps[list] += size;
+            this.types[list] = typesNumber;
+        }
+        for (int a = 1; a < count && group.isMixed; a++) {
+            this.types[members[first + a]] = keyList.typesNumber(letters, group.valuesAt + a, group.stride, types);
+        }
+    }
+
+    void close(int lists, MapColumn map, DictColumn types) {
+        map.close(maps, lists);
+        types.appendIndices(this.types, lists);
+    }
+
+    /// Stores the values of all lists at one position of the canonical order, and adds them to the fingerprints.
+    private void storePlace(AlikeLists group, int place, byte[] letters, long[] contents, MapColumn map) {
+        KeyList keyList = group.keys;
+        int count = group.size;
+        int at = group.valuesAt(keyList.at(place));
+        int entry = keyList.names().entry(place);
+        byte letter = letters[at];
+        byte target = keyList.names().target(place);
+        boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
+        Secrets secrets = row.rules.secrets();
+        Verdict owner = secrets.reachesIntoValues() && mayHaveKeys(letters, contents, at, count)
+                ? secrets.inside(keyList.texts()[keyList.at(place)])
+                : null;
+        if (!isUsual
+                || owner != null
+                || group.isCut
+                || group.isMixed && !isOneKind(letters, at, count)
+                || changesText(letter, target)) {
+            storeMixed(letters, contents, at, entry, target, owner, count, map);
+            return;
+        }
+        if (entry == KeyList.LEFT_OUT) {
+            addOnly(letter, contents, at, count);
+            return;
+        }
+        Dictionary known = map.texts();
+        int before = known.size();
+        boolean expectsNew = keyList.expectsNew(place);
+        if (letter == 's') {
+            storeTexts(contents, at, count, expectsNew, known);
+        } else {
+            values.addNumbers(letter, contents, at, count, highs, lows);
+            if (expectsNew) {
+                values.texts(letter, contents, at, count, known.texts(), numbers);
+                known.enterWritten(numbers, count);
+            } else {
+                scalars.index(letter, contents, at, count, map, numbers);
+            }
+        }
+        if (group.isDense) {
+            map.values(numbers, mapsFrom[0] + entry, keyList.numbers().length, count);
+        } else {
+            map.values(numbers, mapsFrom, entry, count);
+        }
+        if (!expectsNew) {
+            keyList.found(place, count, known.size() - before);
+        }
+    }
+
+    private boolean mayHaveKeys(byte[] letters, long[] contents, int at, int count) {
+        for (int i = at; i < at + count; i++) {
+            if (letters[i] == 's' && row.mayHaveKeys(contents[i])) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Whether values of a type are stored with another text than they were received.
+    private static boolean changesText(byte letter, byte target) {
+        return target != 0 && (KeyRule.isHashed(target) || Conversions.changeText(letter, target));
+    }
+
+    /// Adds values that are not stored to the fingerprints.
+    private void addOnly(byte letter, long[] contents, int at, int count) {
+        if (letter == 's') {
+            fingerprint.add(AnyValues.TEXT_TAG, wire.bytes(), contents, at, 0, count, highs, lows, textKeys);
+        } else {
+            values.addNumbers(letter, contents, at, count, highs, lows);
+        }
+    }
+
+    private static boolean isOneKind(byte[] letters, int at, int count) {
+        int others = 0;
+        for (int i = 1; i < count; i++) {
+            others |= letters[at + i] ^ letters[at];
+        }
+        return others == 0;
+    }
+
+    private void storeTexts(long[] contents, int at, int count, boolean expectsNew, Dictionary known) {
+        byte[] bytes = wire.bytes();
+        if (isShared(contents, at, count)) {
+            int from = Slice.at(contents[at]);
+            int length = Slice.length(contents[at]);
+            int hash = fingerprint.add(AnyValues.TEXT_TAG, bytes, from, length, count, highs, lows);
+            Arrays.fill(numbers, 0, count, known.index(bytes, from, length, hash));
+            return;
+        }
+        if (expectsNew) {
+            fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, 0, count, highs, lows, textKeys);
+            known.enter(bytes, contents, at, count, numbers);
+            return;
+        }
+        int done = row.frequentTexts.add(AnyValues.TEXT_TAG, bytes, contents, at, count, highs, lows, known, numbers);
+        fingerprint.add(AnyValues.TEXT_TAG, bytes, contents, at, done, count, highs, lows, textKeys);
+        known.index(bytes, contents, at, done, count, textKeys, numbers);
+    }
+
+    /// Whether all strings are equal, as they often are for a host or a process.
+    private boolean isShared(long[] contents, int at, int count) {
+        byte[] bytes = wire.bytes();
+        int length = Slice.length(contents[at]);
+        if (count == 1 || !haveSameEnds(bytes, contents, at, count)) {
+            return false;
+        }
+        for (int i = at + 1; i < at + count && length > 16; i++) {
+            if (!LittleEndian.equal(bytes, Slice.at(contents[at]), bytes, Slice.at(contents[i]), length)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Whether all strings have the same length, the same first bytes and the same last bytes.
+    private static boolean haveSameEnds(byte[] bytes, long[] contents, int at, int count) {
+        int length = Slice.length(contents[at]);
+        int last = Math.max(0, length - 8);
+        long mask = length == 0 ? 0 : -1L >>> 64 - 8 * Math.min(length, 8);
+        long first = LittleEndian.getLong(bytes, Slice.at(contents[at]));
+        long end = LittleEndian.getLong(bytes, Slice.at(contents[at]) + last);
+        // Backwards, because lists with a few alternating values differ soonest at the end.
+        for (int i = at + count - 1; i > at; i--) {
+            int from = Slice.at(contents[i]);
+            if (Slice.length(contents[i]) != length
+                    || ((LittleEndian.getLong(bytes, from) ^ first
+                            | LittleEndian.getLong(bytes, from + last) ^ end)
+                            & mask)
+                            != 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Stores values one by one: values of different types, of a rare type, longer than the limit, or with another text
+    /// than received.
+    ///
+    /// @param owner as from [Secrets#inside]
+    private void storeMixed(
+            byte[] letters,
+            long[] contents,
+            int at,
+            int entry,
+            byte target,
+            @Nullable Verdict owner,
+            int count,
+            MapColumn map) {
+        for (int i = 0; i < count; i++) {
+            byte letter = letters[at + i];
+            long content = contents[at + i];
+            fingerprint.resume(highs[i], lows[i]);
+            values.add(letter, content, texts);
+            highs[i] = fingerprint.stateHigh();
+            lows[i] = fingerprint.stateLow();
+            if (entry == KeyList.LEFT_OUT) {
+                continue;
+            }
+            byte type = KeyRule.type(target);
+            if (Conversions.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
+                content = Conversions.converted(letter, content, type, wire.bytes());
+                letter = type;
+            }
+            if (KeyRule.isHashed(target) && letter != 'n') {
+                byte[] hash = row.hashedValues.of(letter, content, texts);
+                map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, TextHashes.LENGTH));
+            } else {
+                store(letter, content, owner, map, mapsFrom[i] + entry);
+            }
+        }
+    }
+
+    private void store(byte letter, long content, @Nullable Verdict owner, MapColumn map, int at) {
+        Dictionary known = map.texts();
+        Bytes redacted = letter == 's' ? row.redacted(content, owner, row.maxValueBytes()) : null;
+        if (redacted != null) {
+            map.value(at, known.index(redacted.array(), 0, row.kept(redacted)));
+        } else if (letter == 'n') {
+            map.noValue(at);
+        } else if (letter == 's') {
+            map.value(at, known.index(wire.bytes(), Slice.at(content), row.kept(letter, content)));
+        } else if (AnyValues.isNested(letter)) {
+            map.value(at, known.index(texts.array(), Slice.at(content), Slice.length(content)));
+        } else {
+            int from = texts.size();
+            values.text(letter, letter == 'x' ? row.keptBytes(content) : content, texts);
+            map.value(at, known.index(texts.array(), from, texts.size() - from));
+            texts.truncate(from);
+        }
+    }
+}

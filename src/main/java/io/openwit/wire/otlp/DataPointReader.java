@@ -1,0 +1,364 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.PointFields.MetricKind;
+import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Tags.BucketsTag;
+import io.openwit.wire.otlp.wire.Tags.ExponentialTag;
+import io.openwit.wire.otlp.wire.Tags.HistogramTag;
+import io.openwit.wire.otlp.wire.Tags.NumberTag;
+import io.openwit.wire.otlp.wire.Tags.QuantileTag;
+import io.openwit.wire.otlp.wire.Tags.SummaryTag;
+import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.otlp.wire.WireCheck;
+
+/// Reads the fields of data points. Each kind of metric has its own message type. Not thread-safe.
+///
+/// Source: opentelemetry-proto 1.11, `NumberDataPoint`, `HistogramDataPoint`, `ExponentialHistogramDataPoint` and
+/// `SummaryDataPoint`.
+final class DataPointReader {
+    private static final int NO_RECORDED_VALUE = 1;
+
+    /// Beyond these scales, a bucket is wider than the range of a double, or narrower than the gap between two doubles.
+    private static final int MIN_SCALE = -10;
+
+    private static final int MAX_SCALE = 20;
+
+    /// Limits for the exponents of a bucket's bounds. Beyond them no double exists.
+    private static final int MIN_EXPONENT = -1075;
+
+    private static final int MAX_EXPONENT = 1024;
+
+    private static final MessageType EXPONENTIAL_POINT =
+            WireCheck.member(WireCheck.member(PointReader.METRIC, "exponentialHistogram"), "dataPoints");
+
+    private final RowState row;
+    private final Wire wire;
+    private final PointFields points;
+    private final AttributeLists attributes;
+    private final Exemplars exemplars;
+
+    /// @param points receives the fields
+    /// @param attributes receives the attributes of the points
+    /// @param exemplars receives the exemplars of the points
+    DataPointReader(RowState row, PointFields points, AttributeLists attributes, Exemplars exemplars) {
+        this.row = row;
+        this.points = points;
+        this.attributes = attributes;
+        this.exemplars = exemplars;
+        wire = row.wire;
+    }
+
+    /// Reads the point between `from` and `end`, and applies the checks of its kind.
+    ///
+    /// @param i the point's row in the block
+    void read(MetricKind kind, int i, int from, int end) throws MalformedRequestException {
+        switch (kind) {
+            case GAUGE, SUM -> readNumber(i, from, end);
+            case HISTOGRAM -> readHistogram(i, from, end);
+            case EXPONENTIAL -> readExponential(i, from, end);
+            case SUMMARY -> readSummary(i, from, end);
+        }
+    }
+
+    private void readNumber(int i, int from, int end) throws MalformedRequestException {
+        byte valueKind = PointValues.NONE;
+        long value = 0;
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case NumberTag.START_TIME_UNIX_NANO -> {
+                    points.start[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case NumberTag.TIME_UNIX_NANO -> {
+                    points.time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case NumberTag.AS_DOUBLE -> {
+                    value = wire.fixed64(at, end);
+                    valueKind = PointValues.DOUBLE;
+                    at += 8;
+                }
+                case NumberTag.EXEMPLARS -> at = exemplar(at, end);
+                case NumberTag.AS_INT -> {
+                    value = wire.fixed64(at, end);
+                    valueKind = PointValues.INT;
+                    at += 8;
+                }
+                case NumberTag.ATTRIBUTES -> at = attributes.addRun(NumberTag.ATTRIBUTES, at, end);
+                case NumberTag.FLAGS -> {
+                    points.flags[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        points.value.set(i, valueKind, value);
+        if (valueKind == PointValues.NONE && !hasNoRecordedValue(i)) {
+            row.reject(RejectReason.VALUE_MISSING);
+        }
+    }
+
+    private void readHistogram(int i, int from, int end) throws MalformedRequestException {
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case HistogramTag.START_TIME_UNIX_NANO -> {
+                    points.start[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case HistogramTag.TIME_UNIX_NANO -> {
+                    points.time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case HistogramTag.COUNT -> {
+                    points.count[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case HistogramTag.SUM -> at = sum(i, at, end);
+                case HistogramTag.BUCKET_COUNTS -> {
+                    points.bucketCounts.add(wire.fixed64(at, end));
+                    at += 8;
+                }
+                case HistogramTag.PACKED_BUCKET_COUNTS -> at = points.bucketCounts.addFixed(wire, at, end);
+                case HistogramTag.EXPLICIT_BOUNDS -> {
+                    points.bounds.add(wire.fixed64(at, end));
+                    at += 8;
+                }
+                case HistogramTag.PACKED_EXPLICIT_BOUNDS -> at = points.bounds.addFixed(wire, at, end);
+                case HistogramTag.EXEMPLARS -> at = exemplar(at, end);
+                case HistogramTag.ATTRIBUTES -> at = attributes.addRun(HistogramTag.ATTRIBUTES, at, end);
+                case HistogramTag.FLAGS -> {
+                    points.flags[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                case HistogramTag.MIN -> at = min(i, at, end);
+                case HistogramTag.MAX -> at = max(i, at, end);
+                default -> at = wire.skip(head, end);
+            }
+        }
+        int counts = points.bucketCounts.count();
+        boolean fit = counts == 0 ? points.bounds.count() == 0 : counts == points.bounds.count() + 1;
+        boolean addUp = counts == 0 || points.bucketCounts.sum() == points.count[i];
+        if (!fit || !points.bounds.rise() || !(addUp && sumFits(i) || hasNoRecordedValue(i))) {
+            row.mend(MendReason.BUCKETS_INVALID);
+        }
+    }
+
+    private void readExponential(int i, int from, int end) throws MalformedRequestException {
+        int scale = 0;
+        long zeroCount = 0;
+        long zeroThreshold = 0;
+        long positiveBuckets = 0;
+        long negativeBuckets = 0;
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case ExponentialTag.ATTRIBUTES -> at = attributes.addRun(ExponentialTag.ATTRIBUTES, at, end);
+                case ExponentialTag.START_TIME_UNIX_NANO -> {
+                    points.start[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case ExponentialTag.TIME_UNIX_NANO -> {
+                    points.time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case ExponentialTag.COUNT -> {
+                    points.count[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case ExponentialTag.SUM -> at = sum(i, at, end);
+                case ExponentialTag.SCALE -> {
+                    scale = Wire.zigZag(wire.varint(at, end));
+                    at = wire.next;
+                }
+                case ExponentialTag.ZERO_COUNT -> {
+                    zeroCount = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case ExponentialTag.POSITIVE -> {
+                    long part = wire.slice(at, end);
+                    at = Slice.end(part);
+                    positiveBuckets = row.mergeMember(EXPONENTIAL_POINT, "positive", positiveBuckets, part);
+                }
+                case ExponentialTag.NEGATIVE -> {
+                    long part = wire.slice(at, end);
+                    at = Slice.end(part);
+                    negativeBuckets = row.mergeMember(EXPONENTIAL_POINT, "negative", negativeBuckets, part);
+                }
+                case ExponentialTag.FLAGS -> {
+                    points.flags[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                case ExponentialTag.EXEMPLARS -> at = exemplar(at, end);
+                case ExponentialTag.MIN -> at = min(i, at, end);
+                case ExponentialTag.MAX -> at = max(i, at, end);
+                case ExponentialTag.ZERO_THRESHOLD -> {
+                    zeroThreshold = wire.fixed64(at, end);
+                    at += 8;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        points.scale[i] = scale;
+        points.zeroCount[i] = zeroCount;
+        points.zeroThreshold[i] = zeroThreshold;
+        points.positiveOffset[i] = readBuckets(positiveBuckets, points.positive);
+        points.negativeOffset[i] = readBuckets(negativeBuckets, points.negative);
+        points.has[i] |= (positiveBuckets == 0 ? 0 : PointFields.POSITIVE)
+                | (negativeBuckets == 0 ? 0 : PointFields.NEGATIVE);
+        judgeExponential(i);
+    }
+
+    /// Reads a Buckets message.
+    ///
+    /// @return the offset of the first bucket
+    private int readBuckets(long buckets, Numbers counts) throws MalformedRequestException {
+        int offset = 0;
+        int end = Slice.end(buckets);
+        int at = Slice.at(buckets);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case BucketsTag.OFFSET -> {
+                    offset = Wire.zigZag(wire.varint(at, end));
+                    at = wire.next;
+                }
+                case BucketsTag.BUCKET_COUNTS -> {
+                    counts.add(wire.varint(at, end));
+                    at = wire.next;
+                }
+                case BucketsTag.PACKED_BUCKET_COUNTS -> at = counts.addVarints(wire, at, end);
+                default -> at = wire.skip(head, end);
+            }
+        }
+        return offset;
+    }
+
+    private void judgeExponential(int i) {
+        int scale = points.scale[i];
+        if (scale < MIN_SCALE
+                || scale > MAX_SCALE
+                || !representable(scale, points.positiveOffset[i], points.positive.count())
+                || !representable(scale, points.negativeOffset[i], points.negative.count())) {
+            row.reject(RejectReason.SCALE_INVALID);
+        }
+        boolean hasBuckets = points.positive.count() + points.negative.count() > 0;
+        boolean addUp = !hasBuckets
+                || points.positive.sum() + points.negative.sum() + points.zeroCount[i] == points.count[i];
+        if (!(addUp && sumFits(i) || hasNoRecordedValue(i))) {
+            row.mend(MendReason.BUCKETS_INVALID);
+        }
+    }
+
+    /// Whether the sum is 0 if nothing was counted.
+    private boolean sumFits(int i) {
+        return points.count[i] != 0 || Double.longBitsToDouble(points.sum[i]) == 0;
+    }
+
+    private boolean hasNoRecordedValue(int i) {
+        return (points.flags[i] & NO_RECORDED_VALUE) != 0;
+    }
+
+    /// Whether every bucket contains a double. Buckets go from base^index to base^(index + 1), with base =
+    /// 2^(2^-scale).
+    private static boolean representable(int scale, int offset, int buckets) {
+        double first = Math.scalb(offset + 1.0, -scale);
+        double last = Math.scalb((double) offset + Math.max(buckets - 1, 0), -scale);
+        return first >= MIN_EXPONENT && last <= MAX_EXPONENT;
+    }
+
+    private void readSummary(int i, int from, int end) throws MalformedRequestException {
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case SummaryTag.START_TIME_UNIX_NANO -> {
+                    points.start[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case SummaryTag.TIME_UNIX_NANO -> {
+                    points.time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case SummaryTag.COUNT -> {
+                    points.count[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case SummaryTag.SUM -> at = sum(i, at, end);
+                case SummaryTag.QUANTILE_VALUES -> {
+                    long quantile = wire.slice(at, end);
+                    at = Slice.end(quantile);
+                    readQuantile(Slice.at(quantile), at);
+                }
+                case SummaryTag.ATTRIBUTES -> at = attributes.addRun(SummaryTag.ATTRIBUTES, at, end);
+                case SummaryTag.FLAGS -> {
+                    points.flags[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        // The sum of a summary is not an optional field, so an absent sum is 0.
+        points.has[i] |= PointFields.SUM;
+    }
+
+    private void readQuantile(int from, int end) throws MalformedRequestException {
+        long quantile = 0;
+        long value = 0;
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case QuantileTag.QUANTILE -> {
+                    quantile = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case QuantileTag.VALUE -> {
+                    value = wire.fixed64(at, end);
+                    at += 8;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        points.quantiles.add(quantile);
+        points.quantileValues.add(value);
+    }
+
+    private int sum(int i, int at, int end) throws MalformedRequestException {
+        points.sum[i] = wire.fixed64(at, end);
+        points.has[i] |= PointFields.SUM;
+        return at + 8;
+    }
+
+    private int min(int i, int at, int end) throws MalformedRequestException {
+        points.min[i] = wire.fixed64(at, end);
+        points.has[i] |= PointFields.MIN;
+        return at + 8;
+    }
+
+    private int max(int i, int at, int end) throws MalformedRequestException {
+        points.max[i] = wire.fixed64(at, end);
+        points.has[i] |= PointFields.MAX;
+        return at + 8;
+    }
+
+    private int exemplar(int at, int end) throws MalformedRequestException {
+        long exemplar = wire.slice(at, end);
+        exemplars.read(exemplar);
+        return Slice.end(exemplar);
+    }
+}

@@ -1,0 +1,110 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.Column;
+import io.openwit.wire.columnar.PointColumns;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.ExemplarTag;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+
+/// The exemplars of a block of metric points. Not thread-safe.
+///
+/// Source: opentelemetry-proto 1.11, `Exemplar`.
+final class Exemplars extends InnerRows {
+    private static final int TRACE_TAG = 7;
+    private static final int SPAN_TAG = 8;
+
+    private long[] time = new long[16];
+    private PointValues value = new PointValues(16);
+    private long[] trace = new long[16];
+    private long[] span = new long[16];
+
+    Exemplars(RowState row) {
+        super(row, row.limits.pointAttributes());
+    }
+
+    @Override
+    void grow(int capacity) {
+        time = Arrays.copyOf(time, capacity);
+        value = value.grown(capacity);
+        trace = Arrays.copyOf(trace, capacity);
+        span = Arrays.copyOf(span, capacity);
+    }
+
+    void read(long exemplar) throws MalformedRequestException {
+        int i = begin();
+        time[i] = 0;
+        value.set(i, PointValues.NONE, 0);
+        trace[i] = 0;
+        span[i] = 0;
+        int at = Slice.at(exemplar);
+        int end = Slice.end(exemplar);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case ExemplarTag.TIME_UNIX_NANO -> {
+                    time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case ExemplarTag.AS_DOUBLE -> {
+                    value.set(i, PointValues.DOUBLE, wire.fixed64(at, end));
+                    at += 8;
+                }
+                case ExemplarTag.SPAN_ID -> {
+                    span[i] = wire.slice(at, end);
+                    at = Slice.end(span[i]);
+                }
+                case ExemplarTag.TRACE_ID -> {
+                    trace[i] = wire.slice(at, end);
+                    at = Slice.end(trace[i]);
+                }
+                case ExemplarTag.AS_INT -> {
+                    value.set(i, PointValues.INT, wire.fixed64(at, end));
+                    at += 8;
+                }
+                case ExemplarTag.FILTERED_ATTRIBUTES ->
+                    at = attributes.addRun(ExemplarTag.FILTERED_ATTRIBUTES, at, end);
+                default -> at = wire.skip(head, end);
+            }
+        }
+        attributes.end();
+        row.checkInnerTime(time[i]);
+        row.mendIds(trace[i], span[i]);
+    }
+
+    void store(PointColumns.Exemplars out) {
+        int count = count();
+        for (int i = 0; i < count; i++) {
+            fingerprint.reset();
+            fingerprint.add(time[i], 0);
+            value.addTo(fingerprint, i);
+            row.add(TRACE_TAG, trace[i]);
+            row.add(SPAN_TAG, span[i]);
+            high[i] = fingerprint.stateHigh();
+            low[i] = fingerprint.stateLow();
+            time[i] = RowState.innerTime(time[i]);
+        }
+        attributes.store(out.attributes, out.types, high, low);
+        byte[] bytes = wire.bytes();
+        for (int from = 0; from < count; from += Column.BLOCK) {
+            int some = Math.min(Column.BLOCK, count - from);
+            out.time.appendTimes(time, from, some);
+            value.store(out.value, out.valueInt, from, some);
+            out.traceId.append(bytes, trace, from, row.ids(trace, from, some, 16), some);
+            out.spanId.append(bytes, span, from, row.ids(span, from, some, 8), some);
+        }
+        out.structs.append(count);
+    }
+
+    /// Whether a string of one of these exemplars was mended. Call it after all of them have been stored.
+    boolean isMended(int from, int end) {
+        for (int i = from; i < end; i++) {
+            if (attributes.isMended(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

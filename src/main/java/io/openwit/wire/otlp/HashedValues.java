@@ -1,0 +1,45 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.rules.TextHashes;
+import java.util.Arrays;
+
+/// Replaces the values of a request by the hashes of their texts. Not thread-safe.
+final class HashedValues {
+    final TextHashes hashes = new TextHashes();
+
+    private final RowState row;
+
+    HashedValues(RowState row) {
+        this.row = row;
+    }
+
+    /// Whether a value is a hash that is kept.
+    boolean isKept(byte letter, long content) {
+        return letter == 's' && hashes.isKept(row.wire.bytes(), content);
+    }
+
+    /// Returns the hash of a value's text, as it would be stored without the rule.
+    ///
+    /// @param letter with `content`: the value, as in [ListValues]; it is not unset
+    /// @param texts holds the JSON of nested values; also used as scratch space
+    /// @return [TextHashes#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
+    byte[] of(byte letter, long content, Bytes texts) {
+        if (isKept(letter, content)) {
+            int at = Slice.at(content);
+            return Arrays.copyOfRange(row.wire.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
+        }
+        if (letter == 's') {
+            return hashes.of(row.wire.bytes(), Slice.at(content), row.kept(letter, content));
+        }
+        if (AnyValues.isNested(letter)) {
+            return hashes.of(texts.array(), Slice.at(content), Slice.length(content));
+        }
+        int from = texts.size();
+        row.values.text(letter, letter == 'x' ? row.keptBytes(content) : content, texts);
+        byte[] hash = hashes.of(texts.array(), from, texts.size() - from);
+        texts.truncate(from);
+        return hash;
+    }
+}

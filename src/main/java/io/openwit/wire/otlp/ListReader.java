@@ -1,0 +1,318 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.rules.KeyRules;
+import io.openwit.wire.otlp.rules.Secrets;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the keys and values of attribute lists from [ListEntries] into [ListValues].
+///
+/// Lists that probably have known keys are read together, position by position. Any other list is read on its own, and
+/// its keys become known. Reused; not thread-safe.
+final class ListReader {
+    private static final BitSet NONE = new BitSet(0);
+
+    private final RowState row;
+    private final Wire wire;
+    private final AnyValues values;
+    private final ListEntries entries;
+    private final ListValues table;
+    private final KnownKeys known;
+    private final int maxEntries;
+
+    /// Whether these are the attributes of rows, which are judged by the operator's schema.
+    private final boolean areOfRows;
+
+    /// Longest string that is stored whole and whose AnyValue has a length of one byte.
+    private final int longestShort;
+
+    /// The rules by which attributes are named and stored.
+    private KeyRules rules = KeyRules.NONE;
+
+    /// Links lists that probably have the same keys, until they are grouped.
+    private int[] nextAlike = new int[AttributeLists.FIRST_CAPACITY];
+
+    private long round;
+
+    /// First entries of the lists that are being grouped.
+    private int[] entriesFrom = new int[AttributeLists.FIRST_CAPACITY];
+
+    /// Scratch arrays for lists whose keys are not known.
+    private final KeyOrder order = new KeyOrder(64);
+
+    private long[] keySlices = new long[64];
+
+    /// @param maxEntries most attributes that are stored of a list
+    ListReader(
+            RowState row, ListEntries entries, ListValues table, KnownKeys known, int maxEntries, boolean areOfRows) {
+        this.row = row;
+        this.entries = entries;
+        this.table = table;
+        this.known = known;
+        this.maxEntries = maxEntries;
+        this.areOfRows = areOfRows;
+        wire = row.wire;
+        values = row.values;
+        longestShort = Math.min(row.limits.maxValueBytes(), ShortValues.LONGEST_TEXT);
+    }
+
+    /// Makes room for more lists.
+    void grow(int lists) {
+        nextAlike = new int[lists];
+        entriesFrom = new int[lists];
+    }
+
+    /// Reads the lists from `from` to `lists`.
+    void read(int from, int lists) throws MalformedRequestException {
+        int firstGroup = table.groupCount;
+        rules = row.rules.naming(areOfRows);
+        round++;
+        KeyList[] keysOf = table.keysOf;
+        for (int list = from; list < lists; list++) {
+            table.mends[list] = 0;
+            boolean isAsBefore = list > from && entries.isLikely(keysOf[list - 1], list);
+            keysOf[list] = isAsBefore ? keysOf[list - 1] : likelyKeys(list);
+            chain(keysOf[list], list);
+        }
+        for (int list = from; list < lists; list++) {
+            KeyList keyList = keysOf[list];
+            if (keyList.round == round && keyList != known.none()) {
+                keyList.round = 0;
+                readAlike(keyList, list);
+            }
+        }
+        for (int list = from; list < lists; list++) {
+            if (keysOf[list] == known.none()) {
+                readList(list);
+            }
+            table.mends[list] |= keysOf[list].names().mends();
+        }
+        for (int g = firstGroup; g < table.groupCount && areOfRows; g++) {
+            row.judge.see(table.groups[g], table.members, table.letters, table.contents);
+        }
+    }
+
+    private KeyList likelyKeys(int list) {
+        int count = entries.count(list);
+        KeyList likely = count == 0 ? known.empty() : known.at(entries.signature(list));
+        return likely.count() == count && (count == 0 || likely.rules() == rules) ? likely : known.none();
+    }
+
+    private void chain(KeyList keyList, int list) {
+        nextAlike[list] = -1;
+        if (keyList.round == round) {
+            nextAlike[keyList.last] = list;
+        }
+        keyList.round = round;
+        keyList.last = list;
+    }
+
+    /// Reads the lists that are linked from `first` on and probably have these keys. Lists that have other keys, or a
+    /// value that is too long, are left to [#readList].
+    private void readAlike(KeyList keyList, int first) throws MalformedRequestException {
+        int from = table.membersEnd;
+        for (int list = first; list >= 0; list = nextAlike[list]) {
+            entriesFrom[table.membersEnd - from] = entries.first(list);
+            table.members[table.membersEnd++] = list;
+        }
+        AlikeLists group = table.open(from, keyList.count());
+        group.keys = keyList;
+        boolean all = true;
+        for (int i = 0; i < keyList.count(); i++) {
+            int at = group.valuesAt(i);
+            entries.gather(entriesFrom, i, table.contents, at, group.size);
+            all &= readPlace(group, i, at, at + group.size);
+        }
+        for (int a = 0; a < group.size && keyList.names().hasTwins(); a++) {
+            int list = table.members[from + a];
+            if (table.keysOf[list] == keyList && !keyList.names().fit(equality(list))) {
+                table.keysOf[list] = known.none();
+                all = false;
+            }
+        }
+        for (int a = group.size - 1; a >= 0 && !all; a--) {
+            if (table.keysOf[table.members[from + a]] == known.none()) {
+                table.leave(group, a);
+            }
+        }
+    }
+
+    /// Reads the `i`th values of a group. Their KeyValues are stored from `from` to `end`.
+    ///
+    /// @return whether all have been read; a list whose value was not read loses its keys
+    private boolean readPlace(AlikeLists group, int i, int from, int end) throws MalformedRequestException {
+        KeyPrefix prefix = group.keys.prefix(i);
+        byte letter = group.keys.letter(i);
+        Arrays.fill(table.letters, from, end, letter);
+        boolean all = true;
+        int at = from;
+        while (at < end) {
+            int same = prefix.findOther(wire.bytes(), table.contents, at, end);
+            while (at < same) {
+                at = readUsual(letter, prefix.length, at, same);
+                if (at < same) {
+                    int list = table.members[group.membersAt + at - from];
+                    if (readOther(list, i, prefix.length, at, group.keys)) {
+                        group.isMixed |= table.letters[at] != letter;
+                    } else {
+                        table.keysOf[list] = known.none();
+                        all = false;
+                    }
+                    at++;
+                }
+            }
+            if (same < end) {
+                table.keysOf[table.members[group.membersAt + same - from]] = known.none();
+                all = false;
+                at = same + 1;
+            }
+        }
+        return all;
+    }
+
+    /// Reads values as long as they have the same type as in the list before and the usual encoding.
+    private int readUsual(byte letter, int head, int from, int end) {
+        return switch (letter) {
+            case 's' -> ShortValues.texts(wire.bytes(), table.contents, from, end, head, longestShort);
+            case 'i' -> ShortValues.ints(wire.bytes(), table.contents, from, end, head);
+            case 'd' -> ShortValues.doubles(wire.bytes(), table.contents, from, end, head);
+            default -> from;
+        };
+    }
+
+    /// Reads the `i`th value of a list, of any type. It begins `head` bytes after the start of its KeyValue.
+    ///
+    /// @return whether the value ends its KeyValue and is not too long
+    private boolean readOther(int list, int i, int head, int at, KeyList keys) throws MalformedRequestException {
+        int end = Slice.end(table.contents[at]);
+        long value = wire.slice(Slice.at(table.contents[at]) + head, end);
+        if (Slice.end(value) != end) {
+            return false;
+        }
+        int mendsBefore = row.takeMends();
+        values.open(value, 1);
+        byte letter = values.letter;
+        long content = values.content;
+        boolean isNested = AnyValues.isNested(letter);
+        long growth = isNested ? AnyValues.JSON_GROWTH : 1;
+        long mostBytes = AnyValues.isSized(letter) ? Slice.length(content) * growth : 0;
+        boolean fits = mostBytes <= row.maxValueBytes();
+        if (fits) {
+            table.letters[at] = letter;
+            table.contents[at] = isNested ? values.rendered(letter, content, table.texts, inside(keys, i)) : content;
+            table.mends[list] |= row.takeMends();
+            // Hashes can be longer than the values that they replace.
+            fits = !isNested || Slice.length(table.contents[at]) <= row.maxValueBytes();
+        }
+        row.takeMends();
+        row.mend(mendsBefore);
+        return fits;
+    }
+
+    /// As [Secrets#inside], for the `i`th key.
+    @Nullable
+    Verdict inside(KeyList keys, int i) {
+        Secrets secrets = rules.secrets();
+        return secrets.reachesIntoValues() ? secrets.inside(keys.texts()[i]) : null;
+    }
+
+    /// Compares the values of a list that has been read.
+    private KeyNames.Equality equality(int list) {
+        return (i, j) -> {
+            int one = table.at(list, i);
+            int other = table.at(list, j);
+            return table.letters[one] == table.letters[other]
+                    && values.areEqual(table.letters[one], table.contents[one], table.contents[other], table.texts);
+        };
+    }
+
+    /// Reads a list that has unknown keys or an unusual encoding.
+    private void readList(int list) throws MalformedRequestException {
+        int first = entries.first(list);
+        int count = entries.count(list);
+        table.members[table.membersEnd++] = list;
+        AlikeLists group = table.open(table.membersEnd - 1, count);
+        int at = group.valuesAt;
+        if (keySlices.length < count) {
+            keySlices = new long[Math.max(count, 2 * keySlices.length)];
+        }
+        int mendsBefore = row.takeMends();
+        int keyBytes = 0;
+        for (int i = 0; i < count; i++) {
+            values.openEntry(entries.slice(first + i), 1);
+            byte letter = values.letter;
+            long content = values.content;
+            keySlices[i] = values.key;
+            keyBytes += Slice.length(values.key);
+            if (AnyValues.isNested(letter)) {
+                Secrets secrets = rules.secrets();
+                Verdict owner =
+                        secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(wire.bytes(), values.key)) : null;
+                content = values.rendered(letter, content, table.texts, owner);
+            }
+            table.letters[at + i] = letter;
+            table.contents[at + i] = content;
+            group.isCut |= AnyValues.isSized(letter) && Slice.length(content) > row.maxValueBytes();
+        }
+        table.mends[list] = row.takeMends() | (group.isCut ? MendReason.TRUNCATED.bit() : 0);
+        row.mend(mendsBefore);
+        group.isMixed = true;
+        group.keys = keys(list, count, keyBytes, group.isCut ? unstorable(at, count) : NONE);
+        table.keysOf[list] = group.keys;
+    }
+
+    /// Returns the known keys of a list that has been read, or makes them known.
+    private KeyList keys(int list, int count, int keyBytes, BitSet unstorable) {
+        int signature = entries.signature(list);
+        KeyList candidate = known.at(signature);
+        if (unstorable.isEmpty()
+                && candidate.rules() == rules
+                && isPresent(candidate, count)
+                && (!candidate.names().hasTwins() || candidate.names().fit(equality(list)))) {
+            return candidate;
+        }
+        order.clear();
+        for (int i = 0; i < count; i++) {
+            order.add(keySlices[i]);
+        }
+        byte[] bytes = wire.bytes();
+        boolean repeats = order.sort(bytes);
+        KeyNames names = KeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
+        boolean kept = unstorable.isEmpty() && KnownKeys.keeps(count, keyBytes);
+        KeyList keys = new KeyList(order, bytes, row.keysFingerprint, rules, names, kept);
+        if (kept) {
+            known.keep(signature, keys);
+        }
+        return keys;
+    }
+
+    private boolean isPresent(KeyList list, int count) {
+        if (list.count() != count) {
+            return false;
+        }
+        for (int i = 0; i < count; i++) {
+            if (!list.has(i, wire.bytes(), Slice.at(keySlices[i]), Slice.length(keySlices[i]))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Finds the nested values of a list that are longer than the limit. They cannot be cut, so they are left out.
+    private BitSet unstorable(int at, int count) {
+        BitSet found = new BitSet();
+        for (int i = 0; i < count; i++) {
+            if (AnyValues.isNested(table.letters[at + i])
+                    && Slice.length(table.contents[at + i]) > row.maxValueBytes()) {
+                found.set(i);
+            }
+        }
+        return found;
+    }
+}

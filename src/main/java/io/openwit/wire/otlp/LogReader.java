@@ -1,0 +1,493 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.Column;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.LogColumns;
+import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Tags.LogTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
+import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.otlp.wire.WireCheck;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// Reads log records into rows. Not thread-safe.
+///
+/// Source: opentelemetry-proto 1.11, `LogRecord`.
+final class LogReader implements RowReader {
+    private static final int TEXT_TAG = 1;
+    private static final int ID_TAG = 2;
+    private static final int EVENT_TAG = 3;
+
+    /// Type letter of a record without a body.
+    private static final byte NO_BODY = 0;
+
+    /// Source of one-letter texts for the column of body types.
+    private static final byte[] LETTERS = "abcdefghijklmnopqrstuvwxyz________".getBytes(StandardCharsets.US_ASCII);
+
+    private static final MessageType SCOPE = WireCheck.ofScope(Signal.LOGS);
+
+    private final RowState row;
+    private final Wire wire;
+    private final Fingerprint fingerprint;
+    private final OpenRows rows;
+    private final AttributeLists attributes;
+
+    /// The fields of the block's rows.
+    private final long[] time = new long[OpenRows.ROWS];
+
+    private final long[] observed = new long[OpenRows.ROWS];
+
+    /// Whether a row of the block may have a time out of range, which must be cleared before it is stored.
+    private boolean hasTimeOutOfRange;
+
+    /// The time for records without one; 0 if there is none.
+    private long recordNanos;
+
+    private final int[] severity = new int[OpenRows.ROWS];
+    private final long[] severityText = new long[OpenRows.ROWS];
+    private final int[] dropped = new int[OpenRows.ROWS];
+    private final int[] flags = new int[OpenRows.ROWS];
+    private final long[] trace = new long[OpenRows.ROWS];
+    private final long[] span = new long[OpenRows.ROWS];
+    private final long[] event = new long[OpenRows.ROWS];
+
+    /// Type letter of the body, and its content as in [AnyValues].
+    private final byte[] letter = new byte[OpenRows.ROWS];
+
+    private final long[] body = new long[OpenRows.ROWS];
+
+    /// Whether all bodies are strings within the limit.
+    private boolean allPlain = true;
+
+    /// JSON of nested bodies, and scratch space for other texts.
+    private final Bytes texts = new Bytes(1024);
+
+    /// Where the texts of the last row begin in [#texts].
+    private int textsFrom;
+
+    private final TextKeys severities = new TextKeys(OpenRows.ROWS);
+    private final TextKeys events = new TextKeys(OpenRows.ROWS);
+    private final TextKeys bodies = new TextKeys(OpenRows.ROWS);
+
+    /// Pairs of fields that are added to the fingerprint as one word.
+    private final long[] one = new long[OpenRows.ROWS];
+
+    private final long[] two = new long[OpenRows.ROWS];
+
+    LogReader(RowState row, OpenRows rows) {
+        this.row = row;
+        this.rows = rows;
+        wire = row.wire;
+        fingerprint = row.fingerprint;
+        attributes = new AttributeLists(row, row.limits.rowAttributes(), true);
+    }
+
+    void recordTime(long nanos) {
+        recordNanos = nanos;
+    }
+
+    @Override
+    public void clear(int rows) {
+        attributes.clear();
+        clear(0, rows);
+        texts.truncate(0);
+        textsFrom = 0;
+        allPlain = true;
+        hasTimeOutOfRange = false;
+    }
+
+    @Override
+    public void read(int from, int end) throws MalformedRequestException {
+        int i = rows.begin(end - from);
+        textsFrom = texts.size();
+        walk(i, from, end);
+        attributes.end();
+        if (rows.isTooLarge(end - from)) {
+            cut(i);
+        }
+        readBody(i);
+        long itsTime = timeOf(i);
+        long itsObserved = observed[i];
+        if (row.isOutOfRange(itsTime) || row.isOutOfRange(itsObserved)) {
+            itsTime = row.inRange(itsTime);
+            itsObserved = row.inRange(itsObserved);
+            hasTimeOutOfRange = true;
+            row.judgeOutOfRange((itsTime | itsObserved) != 0 || isWithoutTimes(i));
+        }
+        if (itsObserved == 0) {
+            row.mend(MendReason.OBSERVED_TIME);
+        }
+        row.mendIds(trace[i], span[i]);
+        long judged = itsTime != 0 ? itsTime : itsObserved != 0 ? itsObserved : row.arrivalNanos;
+        // Equal log records may be different events, because a log record has no identity.
+        rows.end(false, judged, from, end);
+    }
+
+    @Override
+    public AttributeLists attributes() {
+        return attributes;
+    }
+
+    @Override
+    public void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
+        walk(to, from, end);
+        attributes.end();
+        readBody(to);
+    }
+
+    private long timeOf(int i) {
+        return recordNanos != 0 && (time[i] | observed[i]) == 0 ? row.inRange(recordNanos) : time[i];
+    }
+
+    /// Whether a record has no times. Such a record happened at its arrival.
+    private boolean isWithoutTimes(int i) {
+        return (time[i] == 0 || time[i] == RowState.YEAR_ONE)
+                && (observed[i] == 0 || observed[i] == RowState.YEAR_ONE);
+    }
+
+    /// Shortens a record that is too large for a message.
+    private void cut(int i) {
+        row.lengths.clear();
+        attributes.addLengths(row.lengths);
+        row.lengths.add(body[i]);
+        row.lengths.add(severityText[i]);
+        row.lengths.add(event[i]);
+        rows.cutLongest();
+        severityText[i] = row.shortened(severityText[i]);
+        event[i] = row.shortened(event[i]);
+    }
+
+    /// Notes the position of each field of a record.
+    private void walk(int i, int from, int end) throws MalformedRequestException {
+        int at = walkUsual(i, from, end);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case LogTag.TIME_UNIX_NANO -> {
+                    time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case LogTag.SEVERITY_NUMBER -> {
+                    severity[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                case LogTag.SEVERITY_TEXT -> {
+                    at = wire.pass(at, end);
+                    severityText[i] = wire.content(at);
+                }
+                case LogTag.BODY -> {
+                    at = wire.pass(at, end);
+                    long part = wire.content(at);
+                    body[i] = body[i] == 0 ? part : mergeBody(body[i], part);
+                }
+                case LogTag.ATTRIBUTES -> at = attributes.addRun(LogTag.ATTRIBUTES, at, end);
+                case LogTag.DROPPED_ATTRIBUTES_COUNT -> {
+                    dropped[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                case LogTag.FLAGS -> {
+                    flags[i] = wire.fixed32(at, end);
+                    at += 4;
+                }
+                case LogTag.TRACE_ID -> {
+                    at = wire.pass(at, end);
+                    trace[i] = wire.content(at);
+                }
+                case LogTag.SPAN_ID -> {
+                    at = wire.pass(at, end);
+                    span[i] = wire.content(at);
+                }
+                case LogTag.OBSERVED_TIME_UNIX_NANO -> {
+                    observed[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case LogTag.EVENT_NAME -> {
+                    at = wire.pass(at, end);
+                    event[i] = wire.content(at);
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+    }
+
+    /// Notes the fields as long as they have the usual encoding: in the order of their numbers, with lengths of one or
+    /// two bytes.
+    ///
+    /// @return where another encoding begins, or `end`
+    private int walkUsual(int i, int from, int end) {
+        byte[] bytes = wire.bytes();
+        int at = from;
+        if (end - at >= 9 && bytes[at] == LogTag.TIME_UNIX_NANO) {
+            time[i] = LittleEndian.getLong(bytes, at + 1);
+            at += 9;
+        }
+        if (end - at >= 2 && bytes[at] == LogTag.SEVERITY_NUMBER && bytes[at + 1] >= 0) {
+            severity[i] = bytes[at + 1];
+            at += 2;
+        }
+        if (end - at >= 2 && bytes[at] == LogTag.SEVERITY_TEXT) {
+            long text = Wire.shortSlice(bytes, at + 1, end);
+            if (text < 0) {
+                return at;
+            }
+            severityText[i] = text;
+            at = Slice.end(text);
+        }
+        if (end - at >= 2 && bytes[at] == LogTag.BODY) {
+            long value = Wire.shortSlice(bytes, at + 1, end);
+            if (value < 0) {
+                return at;
+            }
+            body[i] = value;
+            at = Slice.end(value);
+        }
+        at = attributes.addShort(LogTag.ATTRIBUTES, at, end);
+        if (end - at >= 5 && bytes[at] == LogTag.FLAGS) {
+            flags[i] = LittleEndian.getInt(bytes, at + 1);
+            at += 5;
+        }
+        if (end - at >= 18 && bytes[at] == LogTag.TRACE_ID && bytes[at + 1] == 16) {
+            trace[i] = Slice.of(at + 2, 16);
+            at += 18;
+        }
+        if (end - at >= 10 && bytes[at] == LogTag.SPAN_ID && bytes[at + 1] == 8) {
+            span[i] = Slice.of(at + 2, 8);
+            at += 10;
+        }
+        if (end - at >= 9 && bytes[at] == LogTag.OBSERVED_TIME_UNIX_NANO) {
+            observed[i] = LittleEndian.getLong(bytes, at + 1);
+            at += 9;
+        }
+        return at;
+    }
+
+    @Override
+    public void check(int i, long message) throws MalformedRequestException {
+        row.check.memberOf(SCOPE, "logRecords", message);
+    }
+
+    @Override
+    public void truncate(int count) {
+        attributes.truncate(count);
+        texts.truncate(textsFrom);
+        clear(count, OpenRows.ROWS);
+    }
+
+    /// Sets the fields of the given rows to 0, the value of absent fields.
+    private void clear(int from, int end) {
+        Arrays.fill(time, from, end, 0);
+        Arrays.fill(observed, from, end, 0);
+        Arrays.fill(severity, from, end, 0);
+        Arrays.fill(severityText, from, end, 0);
+        Arrays.fill(dropped, from, end, 0);
+        Arrays.fill(flags, from, end, 0);
+        Arrays.fill(trace, from, end, 0);
+        Arrays.fill(span, from, end, 0);
+        Arrays.fill(event, from, end, 0);
+        Arrays.fill(body, from, end, 0);
+    }
+
+    @Override
+    public long innerBytes() {
+        return (long) texts.size() + attributes.textBytes();
+    }
+
+    @Override
+    public int longestList() {
+        return attributes.longest();
+    }
+
+    @Override
+    public void finish(int count) throws MalformedRequestException {
+        attributes.read();
+        for (int i = 0; i < count; i++) {
+            rows.mend(i, attributes.mends(i));
+        }
+    }
+
+    private long mergeBody(long first, long second) throws MalformedRequestException {
+        if (!wire.isMerged(first)) {
+            row.check.anyValue(first, 1);
+        }
+        row.check.anyValue(second, 1);
+        return wire.merge(first, second);
+    }
+
+    private void readBody(int i) throws MalformedRequestException {
+        long value = body[i];
+        if (value == 0) {
+            letter[i] = NO_BODY;
+            allPlain = false;
+            return;
+        }
+        byte[] bytes = wire.bytes();
+        int end = Slice.end(value);
+        // Fast path for the most common body, a string and nothing else.
+        if (bytes[Slice.at(value)] == ValueTag.STRING_VALUE) {
+            long text = Wire.shortSlice(bytes, Slice.at(value) + 1, end);
+            if (Slice.end(text) == end && Slice.length(text) <= row.maxValueBytes()) {
+                letter[i] = 's';
+                body[i] = text;
+                return;
+            }
+        }
+        allPlain = false;
+        AnyValues values = row.values;
+        values.open(value, 1);
+        byte kind = values.letter;
+        long content = values.content;
+        if (AnyValues.isNested(kind)) {
+            content = values.rendered(kind, content, texts, row.rules.secrets().insideBody());
+        }
+        if (AnyValues.isSized(kind) && Slice.length(content) > row.maxValueBytes()) {
+            row.mend(MendReason.TRUNCATED);
+        }
+        letter[i] = kind;
+        body[i] = content;
+    }
+
+    @Override
+    public void store(Columns to, int count) {
+        LogColumns out = (LogColumns) to;
+        byte[] bytes = wire.bytes();
+        long mendedBefore = out.mendedTexts();
+        addFields(count);
+        if (allPlain && !mayHaveSecrets(count)) {
+            fingerprint.add(AnyValues.TEXT_TAG, bytes, body, 0, 0, count, rows.high, rows.low, bodies);
+            out.body.append(bytes, body, 0, Column.all(count), count);
+            out.bodyType.appendNulls(count);
+        } else {
+            storeBodies(out, count);
+        }
+        attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
+
+        // The fingerprints are complete. So a line is recognised whether or not the node that took it knew this time.
+        for (int i = 0; i < count && recordNanos != 0; i++) {
+            time[i] = timeOf(i);
+        }
+        if (hasTimeOutOfRange) {
+            row.clearOutOfRange(time, count);
+            row.clearOutOfRange(observed, count);
+        }
+        row.times.see(time, count);
+        row.times.see(observed, count);
+        out.time.appendTimes(time, 0, count);
+        for (int i = 0; i < count; i++) {
+            observed[i] = observed[i] == 0 ? row.arrivalNanos : observed[i];
+            dropped[i] += attributes.dropped(i);
+        }
+        long all = Column.all(count);
+        out.observedTime.appendTimes(observed, 0, count);
+        out.severity.append(severity, 0, all, count);
+        out.severityText.append(bytes, severityText, count, severities);
+        out.traceId.append(bytes, trace, 0, row.ids(trace, 0, count, 16), count);
+        out.spanId.append(bytes, span, 0, row.ids(span, 0, count, 8), count);
+        out.flags.append(flags, 0, all, count);
+        out.eventName.append(bytes, event, count, events);
+        out.droppedAttributes.append(dropped, 0, all, count);
+        if (out.mendedTexts() != mendedBefore) {
+            noteMended(count);
+        }
+    }
+
+    private void addFields(int count) {
+        long[] high = rows.high;
+        long[] low = rows.low;
+        fingerprint.add(time, observed, count, high, low);
+        for (int i = 0; i < count; i++) {
+            one[i] = (long) severity[i] << 32 | flags[i] & 0xffffffffL;
+            two[i] = (long) letter[i] << 32 | dropped[i] & 0xffffffffL;
+        }
+        fingerprint.add(one, two, count, high, low);
+        row.addIds(ID_TAG, trace, span, count, high, low);
+        row.addOptional(TEXT_TAG, severityText, count, high, low, severities);
+        row.addOptional(EVENT_TAG, event, count, high, low, events);
+    }
+
+    /// Whether one of the bodies, which are all strings, must be searched for secrets.
+    private boolean mayHaveSecrets(int count) {
+        for (int i = 0; i < count && row.rules.secrets().reachesIntoValues(); i++) {
+            if (row.mayHaveKeys(body[i])) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Adds the bodies as received to the fingerprints, and stores them.
+    private void storeBodies(LogColumns out, int count) {
+        for (int i = 0; i < count; i++) {
+            byte kind = letter[i];
+            long content = body[i];
+            fingerprint.resume(rows.high[i], rows.low[i]);
+            if (kind == 's') {
+                row.add(AnyValues.TEXT_TAG, content);
+                storeText(out, i);
+                out.bodyType.appendNull();
+            } else if (kind == NO_BODY) {
+                out.body.appendNull();
+                out.bodyType.appendNull();
+            } else {
+                row.values.add(kind, content, texts);
+                if (AnyValues.isNested(kind) && Slice.length(content) > row.maxValueBytes()) {
+                    // JSON that has been cut is stored as a string.
+                    int kept = RowState.cutText(texts.array(), Slice.at(content), row.maxValueBytes());
+                    out.body.append(texts.array(), Slice.at(content), kept);
+                    out.bodyType.appendNull();
+                } else {
+                    storeOther(out, kind, content);
+                    out.bodyType.append(LETTERS, kind - 'a', 1);
+                }
+            }
+            rows.high[i] = fingerprint.stateHigh();
+            rows.low[i] = fingerprint.stateLow();
+        }
+    }
+
+    private void storeText(LogColumns out, int i) {
+        Bytes redacted = row.redacted(body[i], row.rules.secrets().insideBody(), row.maxValueBytes());
+        if (redacted == null) {
+            out.body.append(wire.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));
+            return;
+        }
+        out.body.append(redacted.array(), 0, row.kept(redacted));
+        if (redacted.size() > row.maxValueBytes()) {
+            rows.mend(i, MendReason.TRUNCATED.bit());
+        }
+    }
+
+    /// Stores a body that is not a string.
+    private void storeOther(LogColumns out, byte kind, long content) {
+        if (kind == 'n') {
+            out.body.appendNull();
+        } else if (AnyValues.isNested(kind)) {
+            out.body.append(texts.array(), Slice.at(content), Slice.length(content));
+        } else {
+            int from = texts.size();
+            row.values.text(kind, kind == 'x' ? Slice.of(Slice.at(content), row.kept(kind, content)) : content, texts);
+            out.body.append(texts.array(), from, texts.size() - from);
+            texts.truncate(from);
+        }
+    }
+
+    private void noteMended(int count) {
+        for (int i = 0; i < count; i++) {
+            if (row.isMended(severityText[i])
+                    || row.isMended(event[i])
+                    || letter[i] == 's' && row.isMendedValue(body[i])
+                    || attributes.isMended(i)) {
+                rows.mend(i, MendReason.UTF8.bit());
+            }
+        }
+    }
+}

@@ -1,0 +1,310 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.SeenKeys;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.EntryTag;
+import io.openwit.wire.otlp.wire.Tags.RequestTag;
+import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.otlp.wire.WireCheck;
+
+/// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
+///
+/// A request is refused as a whole only if its bytes are not valid OTLP. Otherwise each row is judged separately
+/// (docs/bad-input.md): it is stored as received, mended and counted, or rejected with a reason. The same pass computes
+/// the fingerprint of each row over its tenant, signal, resource, scope and content as received.
+/// Reused; not thread-safe.
+///
+/// The requests of the three signals have the same structure with different names:
+///
+/// ```
+/// request            1 repeated resource entry
+///   resource entry   1 Resource   2 repeated scope entry   3 schema URL
+///     scope entry    1 Scope      2 repeated log record, span or metric   3 schema URL
+/// ```
+///
+/// The fields of a message may have any order. In a long scope the first pass looks for the Scope and its URL only
+/// before and after the rows, where encoders write them ([LastRows]). If that pass fails, a second one looks at every
+/// field, and its result counts.
+///
+/// Source: opentelemetry-proto 1.11; OTLP specification 1.8.
+public final class OtlpReader {
+    /// Tag of the scope entries in a resource entry, and of the rows in a scope entry.
+    private static final byte ROW = LastRows.TAG;
+
+    /// Tags of the Resource or Scope, and of the schema URL.
+    private static final byte ENVELOPE = EntryTag.ENVELOPE;
+
+    private static final byte URL = EntryTag.SCHEMA_URL;
+
+    private final RowState row;
+    private final Wire wire;
+    private final OpenRows rows;
+    private final LogReader logs;
+    private final SpanReader spans;
+    private final PointReader points;
+
+    /// Results of [#findEnvelope]: the Resource or Scope, and the schema URL. They are 0 if the entry has no such
+    /// field.
+    private long envelope;
+
+    private long url;
+
+    /// Result of [#findEnvelope]: the position of the first scope entry or row.
+    private int firstRow;
+
+    /// Result of [#findEnvelope]: the sum of the positions at which it found an envelope or a URL after the first row.
+    private long laterFields;
+
+    /// Whether this pass may jump over the rows of a long scope, and whether it has done so.
+    private boolean mayJump;
+
+    private boolean hasJumped;
+
+    public OtlpReader(ReaderLimits limits, FingerprintKey key) {
+        row = new RowState(limits, key);
+        wire = row.wire;
+        rows = new OpenRows(row);
+        logs = new LogReader(row, rows);
+        spans = new SpanReader(row, rows);
+        points = new PointReader(row, rows);
+    }
+
+    /// Whether a request has left this reader with so much memory that its owner should replace it.
+    public boolean isLarge() {
+        return row.arrayLimits.isLarge();
+    }
+
+    /// Sets whether times are judged by their distance from the arrival. The default is true.
+    public void judgeTimes(boolean judged) {
+        row.judgeTimes(judged);
+    }
+
+    /// Sets the tenant whose retention applies to the next requests.
+    public void tenant(TenantId tenant) {
+        row.tenant(tenant);
+    }
+
+    /// Sets whether values that must be hashed may already be hashes, as in a request from [RejectedRows]. The default
+    /// is false.
+    public void keepHashes(boolean kept) {
+        row.hashedValues.hashes.keepHashes(kept);
+    }
+
+    /// Sets [io.openwit.base.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after the
+    /// jump.
+    public void clockJump(long nanos) {
+        row.clockJump(nanos);
+    }
+
+    /// Sets the time for log records that have none, unless it is out of range. It is no part of their fingerprints.
+    ///
+    /// @param nanos since 1970; 0, the default, leaves them without a time
+    public void recordTime(long nanos) {
+        logs.recordTime(nanos);
+    }
+
+    /// Sets the operator's rules for the next requests.
+    ///
+    /// @param seen counts the attributes of their rows, after [#count] and [#publish]
+    public void rules(RowRules rules, SeenKeys seen) {
+        row.rules.set(rules);
+        row.judge.rules(row.rules.ofRows(), seen);
+    }
+
+    /// Counts the attributes of the request that was read last. A request that is read again is counted once.
+    public void count() {
+        row.judge.accept();
+    }
+
+    /// Adds what was counted to the counters of the tenants. It costs as much as reading a row.
+    public void publish() {
+        row.judge.publish();
+    }
+
+    /// How well the times of the rows identify the request that was read last.
+    public RequestTimes.Precision times() {
+        return row.times.precision();
+    }
+
+    /// Reads one request.
+    ///
+    /// @param body the request from `offset` on, followed by [Bytes#SLACK] readable bytes; borrowed until this returns
+    /// @param arrivalNanos since 1970; times are judged by their distance from it, and it becomes the `observed_time`
+    ///     of log records without one
+    /// @param result the counts of this request are added to it
+    /// @throws MalformedRequestException the bytes are not a request of this signal; the caller abandons all parts
+    public void read(
+            Signal signal,
+            byte[] body,
+            int offset,
+            int length,
+            long arrivalNanos,
+            PartTarget target,
+            ReadResult result)
+            throws MalformedRequestException {
+        int end = offset + length;
+        if (offset < 0 || length < 0 || end > body.length - Bytes.SLACK || end < offset) {
+            throw new IllegalArgumentException("a request of " + length + " bytes at " + offset + " does not fit in "
+                    + body.length + " bytes, of which the last " + Bytes.SLACK + " are slack");
+        }
+        RowReader reader =
+                switch (signal) {
+                    case LOGS -> logs;
+                    case TRACES -> spans;
+                    case METRICS -> points;
+                };
+        row.arrival(arrivalNanos);
+        result.mark();
+        mayJump = true;
+        hasJumped = false;
+        try {
+            pass(signal, reader, body, offset, length, target, result);
+        } catch (MalformedRequestException e) {
+            if (!hasJumped || e instanceof LargeRequestException) {
+                throw e;
+            }
+            // The jump may have missed a field between the rows, or have taken a part of a row for a field.
+            mayJump = false;
+            target.restart();
+            result.backToMark();
+            pass(signal, reader, body, offset, length, target, result);
+        }
+    }
+
+    private void pass(
+            Signal signal, RowReader reader, byte[] body, int offset, int length, PartTarget target, ReadResult result)
+            throws MalformedRequestException {
+        int end = offset + length;
+        row.judge.forget();
+        row.times.clear();
+        wire.open(body, end, length);
+        rows.open(reader, target, result, offset, length);
+        try {
+            request(signal, reader, offset, end);
+            rows.store();
+        } finally {
+            rows.close();
+            wire.close();
+        }
+    }
+
+    private void request(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            if (Wire.tag(head) == RequestTag.RESOURCE_ENTRIES) {
+                long entry = wire.slice(at, end);
+                at = Slice.end(entry);
+                resourceEntry(signal, reader, Slice.at(entry), at);
+            } else {
+                at = wire.skip(head, end);
+            }
+        }
+    }
+
+    private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
+        wire.prefetch(from);
+        findEnvelope(signal, true, from, end);
+        rows.resource(signal, envelope, url, end - from);
+        int at = firstRow;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            if (Wire.tag(head) == ROW) {
+                long entry = wire.slice(at, end);
+                at = Slice.end(entry);
+                scopeEntry(signal, reader, Slice.at(entry), at);
+            } else {
+                at = wire.skip(head, end);
+            }
+        }
+    }
+
+    private void scopeEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
+        findEnvelope(signal, false, from, end);
+        long scope = envelope;
+        long unseenFields = laterFields;
+        int first = firstRow;
+        rows.scope(scope, url);
+        int at = first;
+        while (at < end) {
+            int field = at;
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            if (Wire.tag(head) == ROW) {
+                wire.prefetch(at);
+                at = wire.pass(at, end);
+                reader.read(Slice.at(wire.content(at)), at);
+                continue;
+            }
+            if (Wire.tag(head) == ENVELOPE || Wire.tag(head) == URL) {
+                unseenFields -= field;
+            }
+            at = wire.skip(head, end);
+        }
+        if (unseenFields != 0) {
+            throw wire.malformed("the jump over the rows of a scope has missed a field", first);
+        }
+        if (!rows.scopeRead()) {
+            // Without a row, the scope is not read, but it must be well formed all the same.
+            row.check.scope(signal, scope);
+        }
+    }
+
+    /// Finds the Resource or Scope (field 1) and the schema URL (field 3) of an entry. The rows need both, but clients
+    /// write the URL after the rows, and may write the fields in any order. Parts of a split Resource or Scope are
+    /// merged.
+    ///
+    /// In a long scope the first pass jumps to [LastRows]. The caller compares [#laterFields] with the fields that it
+    /// sees when it reads the rows.
+    private void findEnvelope(Signal signal, boolean resource, int from, int end) throws MalformedRequestException {
+        envelope = 0;
+        url = 0;
+        firstRow = end;
+        laterFields = 0;
+        int at = from;
+        while (at < end) {
+            int field = at;
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case ENVELOPE -> {
+                    laterFields += firstRow == end ? 0 : field;
+                    long part = wire.slice(at, end);
+                    at = Slice.end(part);
+                    envelope = row.mergeMember(
+                            resource ? WireCheck.ofResource(signal) : WireCheck.ofScope(signal),
+                            resource ? "resource" : "scope",
+                            envelope,
+                            part);
+                }
+                case ROW -> {
+                    at = wire.pass(at, end);
+                    if (firstRow == end) {
+                        firstRow = field;
+                        int next = resource || !mayJump ? at : LastRows.find(wire.bytes(), at, at - field, end);
+                        hasJumped |= next != at;
+                        at = next;
+                    }
+                }
+                case URL -> {
+                    laterFields += firstRow == end ? 0 : field;
+                    url = wire.slice(at, end);
+                    at = Slice.end(url);
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.rules.KeyRule;
+import io.openwit.wire.otlp.rules.KeyRules;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.RedactedJson;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.Secrets;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages;
+import io.openwit.wire.otlp.wire.OtlpMessages.Field;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Tags.StatusTag;
+import io.openwit.wire.otlp.wire.Wire;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Copies parts of a request without the values that the operator's rules keep out of storage: it leaves out
+/// dropped attributes, and replaces hashed values by their hash. Everything else stays as received. Not thread-safe.
+final class RedactedCopy {
+    /// Reads values as the reader of the request did. Its fingerprints are not used.
+    private final RowState row;
+
+    private final RedactedValues values;
+    private final KeyOrder keys = new KeyOrder(64);
+    private KeyRules ofRows = KeyRules.NONE;
+    private KeyRules ofOthers = KeyRules.NONE;
+
+    /// @param limits of the reader, because they determine the text that is hashed
+    RedactedCopy(ReaderLimits limits) {
+        row = new RowState(limits, new FingerprintKey(0, 1));
+        values = new RedactedValues(row);
+    }
+
+    /// The wire from which the parts are copied.
+    Wire wire() {
+        return row.wire;
+    }
+
+    void rules(RowRules next, boolean keepsHashes) {
+        row.rules.set(next);
+        row.hashedValues.hashes.keepHashes(keepsHashes);
+        ofRows = row.rules.ofRows();
+        ofOthers = row.rules.ofOthers();
+    }
+
+    /// Whether the copy differs from the request.
+    boolean isNeeded() {
+        return ofRows.removesValues();
+    }
+
+    /// Copies a field with a row. The schema applies only to the attributes of the row itself.
+    void row(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
+        field(type, from, end, ofRows, out);
+    }
+
+    /// Copies a field of a resource, scope or metric.
+    ///
+    /// @param type type of the message that contains the field
+    /// @param from where the field begins
+    /// @param end where it ends
+    void field(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
+        field(type, from, end, ofOthers, out);
+    }
+
+    /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
+    void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
+        Secrets secrets = row.rules.secrets();
+        Bytes redacted = secrets.isEmpty()
+                ? null
+                : RedactedJson.ofRefused(
+                        secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
+        if (redacted == null) {
+            out.write(text, Slice.at(line), Slice.length(line));
+        } else {
+            out.write(redacted.array(), 0, redacted.size());
+        }
+    }
+
+    /// @param inside rules for the attributes directly inside the field
+    private void field(MessageType type, int from, int end, KeyRules inside, ByteSink out)
+            throws MalformedRequestException {
+        Wire wire = row.wire;
+        long head = wire.head(from, end);
+        int tag = Wire.tag(head);
+        MessageType message = isNeeded() ? messageOf(type, tag) : null;
+        Verdict ofBody = row.rules.secrets().insideBody();
+        if (type == OtlpMessages.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
+            values.text(tag, wire.slice(Wire.behind(head), end), Secrets.KEPT, out);
+            return;
+        }
+        if (message == null || (message == OtlpMessages.ANY_VALUE && ofBody == null)) {
+            out.put(wire.bytes(), from, end - from);
+            return;
+        }
+        long content = wire.slice(Wire.behind(head), end);
+        if (message == OtlpMessages.KEY_VALUE) {
+            attribute(tag, from, end, content, verdicts(List.of(content), ofOthers)[0], out);
+        } else if (message == OtlpMessages.ANY_VALUE && ofBody != null) {
+            row.values.open(content, 1);
+            values.value(tag, ofBody, 1, out);
+        } else {
+            out.putVarint(Integer.toUnsignedLong(tag));
+            int start = out.openMessage();
+            message(message, content, inside, out);
+            out.closeMessage(start);
+        }
+    }
+
+    private static @Nullable MessageType messageOf(MessageType type, int tag) {
+        Field field = type.field(tag >>> 3);
+        return field == null || (tag & 7) != 2 ? null : field.message();
+    }
+
+    private void message(MessageType type, long content, KeyRules rules, ByteSink out)
+            throws MalformedRequestException {
+        Wire wire = row.wire;
+        int end = Slice.end(content);
+        List<Long> entries = new ArrayList<>();
+        for (int at = Slice.at(content); at < end; at = wire.skip(wire.head(at, end), end)) {
+            long head = wire.head(at, end);
+            if (messageOf(type, Wire.tag(head)) == OtlpMessages.KEY_VALUE) {
+                entries.add(wire.slice(Wire.behind(head), end));
+            }
+        }
+        Verdict[] verdicts = verdicts(entries, rules);
+        int entry = 0;
+        int at = Slice.at(content);
+        while (at < end) {
+            long head = wire.head(at, end);
+            int next = wire.skip(head, end);
+            if (messageOf(type, Wire.tag(head)) == OtlpMessages.KEY_VALUE) {
+                attribute(Wire.tag(head), at, next, entries.get(entry), verdicts[entry], out);
+                entry++;
+            } else {
+                field(type, at, next, ofOthers, out);
+            }
+            at = next;
+        }
+    }
+
+    /// Judges the attributes of a list together, because a rule can name the number that a repeated key gets.
+    private Verdict[] verdicts(List<Long> entries, KeyRules rules) throws MalformedRequestException {
+        keys.clear();
+        for (long entry : entries) {
+            row.values.openEntry(entry, 1);
+            keys.add(row.values.key);
+        }
+        byte[] bytes = row.wire.bytes();
+        boolean repeats = keys.sort(bytes);
+        KeyNames names = KeyNames.of(keys, bytes, repeats, new BitSet(), entries.size(), rules, (_, _) -> false);
+        Verdict[] verdicts = new Verdict[entries.size()];
+        for (int place = 0; place < verdicts.length; place++) {
+            String key = KeyNames.text(bytes, keys.key(keys.at(place)));
+            verdicts[keys.at(place)] = key.isEmpty()
+                    ? new Verdict(rules.of(key).isDropped(), rules.of(key).isHashed(), List.of())
+                    : new Verdict(
+                            names.entry(place) == KeyList.LEFT_OUT,
+                            KeyRule.isHashed(names.target(place)),
+                            rules.secrets().of(key).paths());
+        }
+        return verdicts;
+    }
+
+    /// Copies a KeyValue, unless it is dropped.
+    private void attribute(int tag, int from, int end, long entry, Verdict verdict, ByteSink out)
+            throws MalformedRequestException {
+        if (verdict.isDropped()) {
+            return;
+        }
+        if (verdict.isHashed() || row.rules.secrets().reachesIntoValues()) {
+            row.values.openEntry(entry, 1);
+            values.entry(tag, verdict, 1, out);
+        } else {
+            out.put(row.wire.bytes(), from, end - from);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.rules.TextHashes;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.ArrayTag;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
+import io.openwit.wire.otlp.wire.Wire;
+
+/// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
+final class RedactedValues {
+    private final RowState row;
+    private final Wire wire;
+    private final AnyValues values;
+    private final Bytes texts = new Bytes(256);
+
+    RedactedValues(RowState row) {
+        this.row = row;
+        wire = row.wire;
+        values = row.values;
+    }
+
+    /// Writes the KeyValue that [AnyValues#openEntry] has opened.
+    ///
+    /// @param verdict on its key; it is not dropped
+    void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
+        out.putVarint(Integer.toUnsignedLong(tag));
+        int start = out.openShort();
+        sized(KeyValueTag.KEY, wire.bytes(), values.key, out);
+        if (verdict.isHashed() && values.letter != 'n') {
+            hash(out);
+        } else {
+            value(KeyValueTag.VALUE, verdict, depth, out);
+        }
+        out.closeShort(start);
+    }
+
+    private void hash(ByteSink out) throws MalformedRequestException {
+        byte letter = values.letter;
+        long content =
+                AnyValues.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
+        byte[] hash = row.hashedValues.of(letter, content, texts);
+        texts.truncate(0);
+        out.putTag(KeyValueTag.VALUE);
+        int start = out.openShort();
+        sized(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH), out);
+        out.closeShort(start);
+    }
+
+    /// Writes the AnyValue that [AnyValues#open] has opened.
+    void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        long content = values.content;
+        out.putVarint(Integer.toUnsignedLong(tag));
+        int start = out.openShort();
+        switch (values.letter) {
+            case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
+            case 'x' -> sized(ValueTag.BYTES_VALUE, wire.bytes(), content, out);
+            case 'a' -> elements(ValueTag.ARRAY_VALUE, content, owner, depth + 1, out);
+            case 'k' -> elements(ValueTag.KVLIST_VALUE, content, owner, depth + 1, out);
+            case 'b', 'i' -> {
+                out.putTag(values.letter == 'b' ? ValueTag.BOOL_VALUE : ValueTag.INT_VALUE);
+                out.putVarint(content);
+            }
+            case 'd' -> {
+                out.putTag(ValueTag.DOUBLE_VALUE);
+                out.putFixed64(content);
+            }
+            default -> {
+            }
+        }
+        out.closeShort(start);
+    }
+
+    /// Writes a field with a string.
+    void text(int tag, long content, Verdict owner, ByteSink out) throws MalformedRequestException {
+        Bytes redacted = row.redacted(content, owner, ByteSink.MAX_BYTES);
+        if (redacted == null) {
+            sized(tag, wire.bytes(), content, out);
+        } else {
+            sized(tag, redacted.array(), Slice.of(0, redacted.size()), out);
+        }
+    }
+
+    private void elements(int tag, long content, Verdict owner, int depth, ByteSink out)
+            throws MalformedRequestException {
+        out.putTag(tag);
+        int start = out.openShort();
+        int end = Slice.end(content);
+        int at = Slice.at(content);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = wire.skip(head, end);
+            if (Wire.tag(head) != ArrayTag.VALUES) {
+                continue;
+            }
+            long element = wire.slice(Wire.behind(head), end);
+            if (tag == ValueTag.ARRAY_VALUE) {
+                values.open(element, depth);
+                value(ArrayTag.VALUES, owner, depth, out);
+                continue;
+            }
+            values.openEntry(element, depth);
+            Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), values.key));
+            if (!verdict.isDropped()) {
+                entry(ArrayTag.VALUES, verdict, depth, out);
+            }
+        }
+        out.closeShort(start);
+    }
+
+    private static void sized(int tag, byte[] source, long content, ByteSink out) throws MalformedRequestException {
+        out.putTag(tag);
+        out.putVarint(Slice.length(content));
+        out.put(source, Slice.at(content), Slice.length(content));
+    }
+}

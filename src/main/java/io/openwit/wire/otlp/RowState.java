@@ -1,0 +1,405 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.FrequentTexts;
+import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.columnar.bytes.Utf8;
+import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.ReaderRules;
+import io.openwit.wire.otlp.rules.RedactedJson;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.otlp.wire.WireCheck;
+import org.jspecify.annotations.Nullable;
+
+/// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
+/// thread-safe.
+final class RowState {
+    final Wire wire = new Wire();
+    final WireCheck check;
+    final ReaderLimits limits;
+    final Fingerprint fingerprint;
+
+    /// Fingerprint of key lists. They are hashed once, not with every row.
+    final Fingerprint keysFingerprint;
+
+    final FrequentTexts frequentTexts;
+
+    final AnyValues values;
+
+    /// The operator's rules for the current request.
+    final ReaderRules rules = new ReaderRules();
+
+    final RowJudge judge;
+    final HashedValues hashedValues = new HashedValues(this);
+
+    final RequestTimes times = new RequestTimes();
+
+    /// The year 1 in nanoseconds since 1970, modulo 2^64. It is the zero value of a time in Go and .NET, and some
+    /// clients send it for a missing time.
+    static final long YEAR_ONE = -6_795_364_578_871_345_152L;
+
+    long arrivalNanos;
+    private long jumpNanos;
+    final ArrayLimits arrayLimits = new ArrayLimits();
+    private boolean timesJudged = true;
+
+    /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.
+    private long earliest;
+
+    private long span;
+
+    /// A row that happened before this time is older than the retention; 0 if no row is.
+    private long oldestKept;
+
+    /// The tenant whose retention applies.
+    private TenantId tenant = TenantId.DEFAULT;
+
+    /// What the client is told about a row that is too old; null until the tenant has sent one.
+    private @Nullable String olderThanRetention;
+
+    /// Longest value that is stored of the current rows, resource or scope.
+    private int maxValueBytes;
+
+    /// Lengths of the values of a large row.
+    final ValueLengths lengths = new ValueLengths();
+
+    /// What was mended in the current row, one bit for each [MendReason].
+    private int mends;
+
+    private @Nullable RejectReason reject;
+
+    RowState(ReaderLimits limits, FingerprintKey key) {
+        this.limits = limits;
+        maxValueBytes = limits.maxValueBytes();
+        fingerprint = new Fingerprint(key);
+        frequentTexts = new FrequentTexts(fingerprint);
+        keysFingerprint = new Fingerprint(key);
+        check = new WireCheck(wire, limits.maxDepth());
+        values = new AnyValues(this);
+        judge = new RowJudge(this);
+    }
+
+    int maxValueBytes() {
+        return maxValueBytes;
+    }
+
+    /// @return the limit before this call
+    int maxValueBytes(int bytes) {
+        int before = maxValueBytes;
+        maxValueBytes = bytes;
+        return before;
+    }
+
+    void judgeTimes(boolean judged) {
+        timesJudged = judged;
+    }
+
+    void tenant(TenantId next) {
+        if (!next.equals(tenant)) {
+            tenant = next;
+            olderThanRetention = null;
+        }
+    }
+
+    void clockJump(long nanos) {
+        jumpNanos = nanos;
+    }
+
+    /// Begins a request.
+    void arrival(long nanos) {
+        arrivalNanos = nanos;
+        long early = nanos - Math.max(0, jumpNanos);
+        long late = nanos - Math.min(0, jumpNanos);
+        earliest = timesJudged ? Math.max(0, early - limits.maxPastNanos()) : 0;
+        long latest = timesJudged ? late + limits.maxFutureNanos() : Long.MAX_VALUE;
+        span = (latest < nanos ? Long.MAX_VALUE : latest) - earliest;
+        oldestKept = timesJudged ? limits.oldestKept(tenant, early) : 0;
+    }
+
+    void beginRow() {
+        mends = 0;
+        reject = null;
+    }
+
+    void mend(MendReason reason) {
+        mends |= 1 << reason.ordinal();
+    }
+
+    void mend(int reasons) {
+        mends |= reasons;
+    }
+
+    /// Rejects the current row. If there are several reasons, the first one counts.
+    void reject(RejectReason reason) {
+        if (reject == null) {
+            reject = reason;
+        }
+    }
+
+    int mends() {
+        return mends;
+    }
+
+    /// Returns what was mended, and resets it.
+    int takeMends() {
+        int taken = mends;
+        mends = 0;
+        return taken;
+    }
+
+    @Nullable
+    RejectReason rejected() {
+        return reject;
+    }
+
+    /// One line for the client about a rejected row.
+    String detail(RejectReason reason) {
+        if (reason != RejectReason.OLDER_THAN_RETENTION) {
+            return reason.text();
+        }
+        if (olderThanRetention == null) {
+            int days = limits.retention().of(tenant);
+            olderThanRetention = reason.text() + " of " + days + (days == 1 ? " day (" : " days (")
+                    + limits.retention().keyOf(tenant) + ")";
+        }
+        return olderThanRetention;
+    }
+
+    /// Whether a time of a row is too far from the arrival. 0 means no time. A negative value is an unsigned time after
+    /// the year 2262.
+    boolean isOutOfRange(long nanos) {
+        return Long.compareUnsigned(nanos - earliest, span) > 0 && nanos != 0;
+    }
+
+    /// Returns a time of a row, or 0 if it is out of range.
+    long inRange(long nanos) {
+        return isOutOfRange(nanos) ? 0 : nanos;
+    }
+
+    /// Judges a row that has a time out of range.
+    ///
+    /// @param isPlaced whether something else says when the row happened
+    void judgeOutOfRange(boolean isPlaced) {
+        if (isPlaced) {
+            mend(MendReason.TIME_OUT_OF_RANGE);
+        } else {
+            reject(RejectReason.TIME_OUT_OF_RANGE);
+        }
+    }
+
+    /// Rejects a row that storage would not keep. Unlike a time out of range, its time is plausible, so no other time
+    /// may replace it.
+    ///
+    /// @param nanos when the row happened; 0 if it has no time
+    void judgeAge(long nanos) {
+        if (nanos < oldestKept && nanos != 0) {
+            reject(RejectReason.OLDER_THAN_RETENTION);
+        }
+    }
+
+    /// Sets the times of a block that are out of range to 0. Called when the fingerprints are complete, because they
+    /// contain the times as received: a resent row must match although its distance from the arrival has changed.
+    void clearOutOfRange(long[] times, int count) {
+        for (int i = 0; i < count; i++) {
+            times[i] = inRange(times[i]);
+        }
+    }
+
+    /// Checks a time within a row. It may have any distance from the arrival, but it must fit in a column. Otherwise it
+    /// is stored as [#innerTime].
+    void checkInnerTime(long nanos) {
+        if (nanos < 0) {
+            mend(MendReason.TIME_OUT_OF_RANGE);
+        }
+    }
+
+    /// The stored form of a time within a row.
+    static long innerTime(long nanos) {
+        return Math.max(nanos, 0);
+    }
+
+    /// Adds the bytes of a slice to the fingerprint.
+    void add(int tag, long slice) {
+        fingerprint.add(tag, wire.bytes(), Slice.at(slice), Slice.length(slice));
+    }
+
+    /// Adds a string to the fingerprint if it is not empty.
+    void addOptional(int tag, long slice) {
+        if (Slice.length(slice) != 0) {
+            add(tag, slice);
+        }
+    }
+
+    /// Adds a trace id and a span id to each of several fingerprints. The fast path serves the usual case: both are
+    /// present and complete.
+    void addIds(int tag, long[] traces, long[] spans, int count, long[] high, long[] low) {
+        for (int i = 0; i < count; i++) {
+            i = fingerprint.addIds(tag, wire.bytes(), traces, spans, i, count, high, low);
+            if (i < count) {
+                fingerprint.resume(high[i], low[i]);
+                add(tag, traces[i]);
+                add(tag, spans[i]);
+                high[i] = fingerprint.stateHigh();
+                low[i] = fingerprint.stateLow();
+            }
+        }
+    }
+
+    /// Adds one string to each of several fingerprints. Empty strings add nothing.
+    ///
+    /// @param keys receives the dictionary keys of the strings that are not empty
+    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, TextKeys keys) {
+        int from = 0;
+        while (from < count) {
+            if (Slice.length(texts[from]) == 0) {
+                from++;
+                continue;
+            }
+            int end = from + 1;
+            while (end < count && Slice.length(texts[end]) != 0) {
+                end++;
+            }
+            fingerprint.add(tag, wire.bytes(), texts, 0, from, end, high, low, keys);
+            from = end;
+        }
+    }
+
+    /// Appends a string of the request, or null if it is empty.
+    void append(DictColumn column, long text) {
+        column.appendOrNull(wire.bytes(), Slice.at(text), Slice.length(text));
+    }
+
+    /// The slices of a block that are valid ids, one bit for each.
+    long ids(long[] slices, int from, int count, int idLength) {
+        long found = 0;
+        for (int i = 0; i < count; i++) {
+            found |= (isId(slices[from + i], idLength) ? 1L : 0L) << i;
+        }
+        return found;
+    }
+
+    /// The slices of a block that are not empty, one bit for each.
+    long texts(long[] slices, int from, int count) {
+        long found = 0;
+        for (int i = 0; i < count; i++) {
+            found |= (Slice.length(slices[from + i]) == 0 ? 0L : 1L) << i;
+        }
+        return found;
+    }
+
+    /// Notes ids that are present but invalid. They are stored as null.
+    void mendIds(long trace, long span) {
+        if (Slice.length(trace) != 0 && !isId(trace, 16) || Slice.length(span) != 0 && !isId(span, 8)) {
+            mend(MendReason.IDS);
+        }
+    }
+
+    /// Whether a string of the request was mended when it was stored.
+    boolean isMended(long text) {
+        return !Utf8.isValid(wire.bytes(), Slice.at(text), Slice.length(text));
+    }
+
+    /// Whether the stored part of a string value was mended.
+    boolean isMendedValue(long text) {
+        return isMended(Slice.of(Slice.at(text), kept((byte) 's', text)));
+    }
+
+    /// Number of bytes that are stored of a string or bytes value.
+    int kept(byte letter, long content) {
+        int limit = maxValueBytes;
+        if (Slice.length(content) <= limit) {
+            return Slice.length(content);
+        }
+        return letter == 's' ? cutText(wire.bytes(), Slice.at(content), limit) : limit;
+    }
+
+    /// Whether a string of the request may have members of JSON.
+    boolean mayHaveKeys(long text) {
+        return RedactedJson.mayHaveKeys(wire.bytes(), Slice.at(text), Slice.end(text));
+    }
+
+    /// Returns a string of the request without the secrets of the JSON in it; null if it has none.
+    ///
+    /// @param owner as from [io.openwit.wire.otlp.rules.Secrets#inside]
+    /// @param maxBytes a longer result is incomplete
+    @Nullable
+    Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
+        return owner == null || !mayHaveKeys(text)
+                ? null
+                : RedactedJson.of(
+                        rules.secrets(), hashedValues.hashes, owner, wire.bytes(), Slice.at(text), Slice.end(text),
+                        maxBytes);
+    }
+
+    /// Number of bytes that are stored of a result of [#redacted].
+    int kept(Bytes text) {
+        return text.size() <= maxValueBytes ? text.size() : cutText(text.array(), 0, maxValueBytes);
+    }
+
+    /// The part of a bytes value that is stored.
+    long keptBytes(long content) {
+        return Slice.of(Slice.at(content), kept((byte) 'x', content));
+    }
+
+    /// Shortens a string of a large row to the limit, and notes if it was cut.
+    long shortened(long text) {
+        if (Slice.length(text) > maxValueBytes) {
+            mend(MendReason.TRUNCATED);
+        }
+        return cut(text);
+    }
+
+    /// Shortens a string to the limit.
+    long cut(long text) {
+        return Slice.length(text) <= maxValueBytes ? text : Slice.of(Slice.at(text), kept((byte) 's', text));
+    }
+
+    /// Merges two parts of a row's submessage. Each part must be well formed on its own.
+    ///
+    /// @param owner type of the message that contains the submessage
+    /// @param first 0 if there is no first part yet
+    long mergeMember(MessageType owner, String member, long first, long second) throws MalformedRequestException {
+        if (first == 0) {
+            return second;
+        }
+        if (!wire.isMerged(first)) {
+            check.memberOf(owner, member, first);
+        }
+        check.memberOf(owner, member, second);
+        return wire.merge(first, second);
+    }
+
+    /// The largest length, up to `length`, at which a string can be cut without splitting a character.
+    static int cutText(byte[] bytes, int at, int length) {
+        int cut = length;
+        while (cut > 0 && length - cut < 4 && (bytes[at + cut] & 0xC0) == 0x80) {
+            cut--;
+        }
+        return cut;
+    }
+
+    /// Whether the bytes are a valid id: they have the right length and are not all zero.
+    ///
+    /// @param idLength 8 or 16
+    boolean isId(long id, int idLength) {
+        if (Slice.length(id) != idLength) {
+            return false;
+        }
+        byte[] bytes = wire.bytes();
+        int at = Slice.at(id);
+        long first = LittleEndian.getLong(bytes, at);
+        return idLength == 8 ? first != 0 : (first | LittleEndian.getLong(bytes, at + 8)) != 0;
+    }
+}

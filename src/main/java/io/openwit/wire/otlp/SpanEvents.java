@@ -1,0 +1,93 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.Column;
+import io.openwit.wire.columnar.SpanColumns;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.EventTag;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+
+/// The events of a block of spans. Not thread-safe.
+///
+/// Source: opentelemetry-proto 1.11, `Span.Event`.
+final class SpanEvents extends InnerRows {
+    private static final int NAME_TAG = 5;
+
+    private long[] time = new long[16];
+    private long[] name = new long[16];
+    private int[] dropped = new int[16];
+
+    SpanEvents(RowState row) {
+        super(row, row.limits.rowAttributes());
+    }
+
+    @Override
+    void grow(int capacity) {
+        time = Arrays.copyOf(time, capacity);
+        name = Arrays.copyOf(name, capacity);
+        dropped = Arrays.copyOf(dropped, capacity);
+    }
+
+    void read(long event) throws MalformedRequestException {
+        int i = begin();
+        time[i] = 0;
+        name[i] = 0;
+        dropped[i] = 0;
+        int at = Slice.at(event);
+        int end = Slice.end(event);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case EventTag.TIME_UNIX_NANO -> {
+                    time[i] = wire.fixed64(at, end);
+                    at += 8;
+                }
+                case EventTag.NAME -> {
+                    name[i] = wire.slice(at, end);
+                    at = Slice.end(name[i]);
+                }
+                case EventTag.ATTRIBUTES -> at = attributes.addRun(EventTag.ATTRIBUTES, at, end);
+                case EventTag.DROPPED_ATTRIBUTES_COUNT -> {
+                    dropped[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        attributes.end();
+        row.checkInnerTime(time[i]);
+    }
+
+    void store(SpanColumns.Events out) {
+        int count = count();
+        for (int i = 0; i < count; i++) {
+            fingerprint.reset();
+            fingerprint.add(time[i], dropped[i]);
+            row.add(NAME_TAG, name[i]);
+            high[i] = fingerprint.stateHigh();
+            low[i] = fingerprint.stateLow();
+            dropped[i] += attributes.dropped(i);
+            time[i] = RowState.innerTime(time[i]);
+        }
+        attributes.store(out.attributes, out.types, high, low);
+        for (int from = 0; from < count; from += Column.BLOCK) {
+            int some = Math.min(Column.BLOCK, count - from);
+            out.time.appendTimes(time, from, some);
+            out.name.append(wire.bytes(), name, from, some);
+            out.dropped.append(dropped, from, Column.all(some), some);
+        }
+        out.structs.append(count);
+    }
+
+    /// Whether a string of one of these events was mended. Call it after all of them have been stored.
+    boolean isMended(int from, int end) {
+        for (int i = from; i < end; i++) {
+            if (row.isMended(name[i]) || attributes.isMended(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,113 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.Column;
+import io.openwit.wire.columnar.SpanColumns;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.LinkTag;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+
+/// The links of a block of spans. Not thread-safe.
+///
+/// Source: opentelemetry-proto 1.11, `Span.Link`.
+final class SpanLinks extends InnerRows {
+    private static final int TRACE_TAG = 1;
+    private static final int SPAN_TAG = 2;
+    private static final int STATE_TAG = 4;
+
+    private long[] trace = new long[16];
+    private long[] span = new long[16];
+    private long[] state = new long[16];
+    private int[] flags = new int[16];
+    private int[] dropped = new int[16];
+
+    SpanLinks(RowState row) {
+        super(row, row.limits.rowAttributes());
+    }
+
+    @Override
+    void grow(int capacity) {
+        trace = Arrays.copyOf(trace, capacity);
+        span = Arrays.copyOf(span, capacity);
+        state = Arrays.copyOf(state, capacity);
+        flags = Arrays.copyOf(flags, capacity);
+        dropped = Arrays.copyOf(dropped, capacity);
+    }
+
+    void read(long link) throws MalformedRequestException {
+        int i = begin();
+        trace[i] = 0;
+        span[i] = 0;
+        state[i] = 0;
+        flags[i] = 0;
+        dropped[i] = 0;
+        int at = Slice.at(link);
+        int end = Slice.end(link);
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            switch (Wire.tag(head)) {
+                case LinkTag.TRACE_ID -> {
+                    trace[i] = wire.slice(at, end);
+                    at = Slice.end(trace[i]);
+                }
+                case LinkTag.SPAN_ID -> {
+                    span[i] = wire.slice(at, end);
+                    at = Slice.end(span[i]);
+                }
+                case LinkTag.TRACE_STATE -> {
+                    state[i] = wire.slice(at, end);
+                    at = Slice.end(state[i]);
+                }
+                case LinkTag.ATTRIBUTES -> at = attributes.addRun(LinkTag.ATTRIBUTES, at, end);
+                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> {
+                    dropped[i] = (int) wire.varint(at, end);
+                    at = wire.next;
+                }
+                case LinkTag.FLAGS -> {
+                    flags[i] = wire.fixed32(at, end);
+                    at += 4;
+                }
+                default -> at = wire.skip(head, end);
+            }
+        }
+        attributes.end();
+        row.mendIds(trace[i], span[i]);
+    }
+
+    void store(SpanColumns.Links out) {
+        int count = count();
+        for (int i = 0; i < count; i++) {
+            fingerprint.reset();
+            fingerprint.add(flags[i], dropped[i]);
+            row.add(TRACE_TAG, trace[i]);
+            row.add(SPAN_TAG, span[i]);
+            row.add(STATE_TAG, state[i]);
+            high[i] = fingerprint.stateHigh();
+            low[i] = fingerprint.stateLow();
+            dropped[i] += attributes.dropped(i);
+        }
+        attributes.store(out.attributes, out.types, high, low);
+        byte[] bytes = wire.bytes();
+        for (int from = 0; from < count; from += Column.BLOCK) {
+            int some = Math.min(Column.BLOCK, count - from);
+            out.traceId.append(bytes, trace, from, row.ids(trace, from, some, 16), some);
+            out.spanId.append(bytes, span, from, row.ids(span, from, some, 8), some);
+            out.traceState.append(bytes, state, from, row.texts(state, from, some), some);
+            out.flags.append(flags, from, Column.all(some), some);
+            out.dropped.append(dropped, from, Column.all(some), some);
+        }
+        out.structs.append(count);
+    }
+
+    /// Whether a string of one of these links was mended. Call it after all of them have been stored.
+    boolean isMended(int from, int end) {
+        for (int i = from; i < end; i++) {
+            if (row.isMended(state[i]) || attributes.isMended(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,289 @@
+package io.openwit.wire.otlp.json;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.columnar.bytes.Utf8;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages;
+import io.openwit.wire.otlp.wire.OtlpMessages.Field;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Wire;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/// Converts OTLP protobuf to OTLP JSON: the reverse of [JsonTranscoder]. Reused; not thread-safe.
+///
+/// The members of a message are in the order of their field numbers. Absent and unknown fields are left out. Names are
+/// lowerCamelCase, enums are numbers, 64-bit integers are strings, ids are hex, and other bytes are base64. Invalid
+/// UTF-8 is mended.
+///
+/// Source: OTLP specification, "JSON Protobuf Encoding"; protobuf's JSON mapping.
+public final class OtlpJsonWriter {
+    /// Deepest nesting of AnyValues.
+    private static final int MAX_DEPTH = 256;
+
+    private static final byte[] ESCAPES = "0123456789abcdef".getBytes(US_ASCII);
+
+    private final Wire wire = new Wire();
+    private ByteSink out = new ByteSink(1);
+
+    /// Appends a request as one line of JSON.
+    ///
+    /// @param request followed by [Bytes#SLACK] readable bytes; borrowed until this returns
+    /// @throws MalformedRequestException the bytes are not a request of this signal, or the JSON is larger than `out`
+    ///     allows
+    public void toJson(Signal signal, byte[] request, int offset, int length, ByteSink out)
+            throws MalformedRequestException {
+        if (offset < 0 || length < 0 || offset > request.length - Bytes.SLACK - length) {
+            throw new IllegalArgumentException("a request of " + length + " bytes at " + offset + " does not fit in "
+                    + request.length + " bytes, of which the last " + Bytes.SLACK + " are slack");
+        }
+        this.out = out;
+        wire.open(request, offset + length, length);
+        try {
+            message(OtlpMessages.request(signal), offset, offset + length, 0);
+        } finally {
+            wire.close();
+        }
+    }
+
+    /// @param depth number of AnyValues around the message
+    private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
+        int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
+        if (inside > MAX_DEPTH) {
+            throw wire.malformed("values are nested deeper than " + MAX_DEPTH, from);
+        }
+        Field chosen = null;
+        int chosenFrom = from;
+        for (int at = from; at < end;) {
+            long head = wire.head(at, end);
+            Field field = field(type, Wire.tag(head));
+            if (field != null && field.oneof() && field != chosen) {
+                chosen = field;
+                chosenFrom = at;
+            }
+            at = wire.skip(head, end);
+        }
+        out.put('{');
+        boolean first = true;
+        for (int number = 1; number <= MessageType.MAX_NUMBER; number++) {
+            Field field = type.field(number);
+            if (field == null || field.oneof() && field != chosen) {
+                continue;
+            }
+            // A member of a oneof is not merged with values from before another member replaced it.
+            int start = field.oneof() ? chosenFrom : from;
+            if (field.repeated()) {
+                first = array(type, field, start, end, inside, first);
+            } else {
+                first = single(type, field, start, end, inside, first);
+            }
+        }
+        out.put('}');
+    }
+
+    /// The field of a tag. Null if the field is unknown or has another wire type.
+    private static @Nullable Field field(MessageType type, int tag) {
+        Field field = type.field(tag >>> 3);
+        boolean fits = field != null
+                && ((tag & 7) == field.kind().wireType || field.repeated() && (tag & 7) == 2);
+        return fits ? field : null;
+    }
+
+    private boolean array(MessageType type, Field field, int from, int end, int depth, boolean first)
+            throws MalformedRequestException {
+        boolean none = true;
+        for (int at = from; at < end;) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            if (field(type, Wire.tag(head)) != field) {
+                at = wire.skip(head, end);
+            } else if ((Wire.tag(head) & 7) == 2 && field.kind().wireType != 2) {
+                long packed = wire.slice(at, end);
+                at = Slice.at(packed);
+                while (at < Slice.end(packed)) {
+                    none = element(field, none, first);
+                    at = value(field, at, Slice.end(packed), depth);
+                }
+            } else {
+                none = element(field, none, first);
+                at = value(field, at, end, depth);
+            }
+        }
+        if (!none) {
+            out.put(']');
+        }
+        return first && none;
+    }
+
+    private boolean element(Field field, boolean none, boolean first) throws MalformedRequestException {
+        if (none) {
+            name(field, first);
+            out.put('[');
+        } else {
+            out.put(',');
+        }
+        return false;
+    }
+
+    /// Writes a field that is not repeated. The last value wins; messages are merged.
+    private boolean single(MessageType type, Field field, int from, int end, int depth, boolean first)
+            throws MalformedRequestException {
+        long found = 0;
+        for (int at = from; at < end;) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            if (field(type, Wire.tag(head)) != field) {
+                at = wire.skip(head, end);
+            } else if (field.message() == null) {
+                found = Slice.of(at, end - at);
+                at = wire.skip(head, end);
+            } else {
+                long part = wire.slice(at, end);
+                at = Slice.end(part);
+                found = found == 0 ? part : wire.merge(found, part);
+            }
+        }
+        if (found == 0) {
+            return first;
+        }
+        name(field, first);
+        MessageType message = field.message();
+        if (message == null) {
+            value(field, Slice.at(found), Slice.end(found), depth);
+        } else {
+            message(message, Slice.at(found), Slice.end(found), depth);
+        }
+        return false;
+    }
+
+    private void name(Field field, boolean first) throws MalformedRequestException {
+        if (!first) {
+            out.put(',');
+        }
+        out.put('"');
+        out.put(field.nameBytes(), 0, field.nameBytes().length);
+        out.put('"');
+        out.put(':');
+    }
+
+    /// Writes the value at `at`, which follows a tag or is part of a packed field.
+    ///
+    /// @return the position after it
+    private int value(Field field, int at, int end, int depth) throws MalformedRequestException {
+        switch (field.kind()) {
+            case STRING -> {
+                long text = wire.slice(at, end);
+                string(Slice.at(text), Slice.length(text));
+                return Slice.end(text);
+            }
+            case HEX -> {
+                long id = wire.slice(at, end);
+                quoted(HexFormat.of().formatHex(wire.bytes(), Slice.at(id), Slice.end(id)));
+                return Slice.end(id);
+            }
+            case BASE64 -> {
+                long content = wire.slice(at, end);
+                byte[] bytes = Arrays.copyOfRange(wire.bytes(), Slice.at(content), Slice.end(content));
+                quoted(Base64.getEncoder().encodeToString(bytes));
+                return Slice.end(content);
+            }
+            case MESSAGE -> {
+                long content = wire.slice(at, end);
+                MessageType message = field.message();
+                if (message == null) {
+                    throw new IllegalStateException("the field " + field.name() + " has no message type");
+                }
+                message(message, Slice.at(content), Slice.end(content), depth);
+                return Slice.end(content);
+            }
+            case FIXED32 -> {
+                ascii(Integer.toUnsignedString(wire.fixed32(at, end)));
+                return at + 4;
+            }
+            case FIXED64 -> {
+                quoted(Long.toUnsignedString(wire.fixed64(at, end)));
+                return at + 8;
+            }
+            case SFIXED64 -> {
+                quoted(Long.toString(wire.fixed64(at, end)));
+                return at + 8;
+            }
+            case DOUBLE -> {
+                number(Double.longBitsToDouble(wire.fixed64(at, end)));
+                return at + 8;
+            }
+            case BOOL -> ascii(wire.varint(at, end) != 0 ? "true" : "false");
+            case ENUM, INT32 -> ascii(Integer.toString((int) wire.varint(at, end)));
+            case INT64 -> quoted(Long.toString(wire.varint(at, end)));
+            case UINT32 -> ascii(Integer.toUnsignedString((int) wire.varint(at, end)));
+            case UINT64 -> quoted(Long.toUnsignedString(wire.varint(at, end)));
+            case SINT32 -> ascii(Integer.toString(Wire.zigZag(wire.varint(at, end))));
+        }
+        return wire.next;
+    }
+
+    private void number(double value) throws MalformedRequestException {
+        if (Double.isFinite(value)) {
+            ascii(Double.toString(value));
+        } else {
+            quoted(Double.toString(value));
+        }
+    }
+
+    private void quoted(String ascii) throws MalformedRequestException {
+        out.put('"');
+        ascii(ascii);
+        out.put('"');
+    }
+
+    private void ascii(String text) throws MalformedRequestException {
+        for (int i = 0; i < text.length(); i++) {
+            out.put(text.charAt(i));
+        }
+    }
+
+    private void string(int from, int length) throws MalformedRequestException {
+        byte[] text = wire.bytes();
+        out.put('"');
+        if (Utf8.isValid(text, from, length)) {
+            escaped(text, from, length);
+        } else {
+            byte[] mended = Utf8.mended(text, from, length);
+            escaped(mended, 0, mended.length);
+        }
+        out.put('"');
+    }
+
+    private void escaped(byte[] text, int from, int length) throws MalformedRequestException {
+        int end = from + length;
+        int plainFrom = from;
+        for (int i = from; i < end; i++) {
+            byte c = text[i];
+            if (c < 0 || c >= ' ' && c != '"' && c != '\\') {
+                continue;
+            }
+            out.put(text, plainFrom, i - plainFrom);
+            plainFrom = i + 1;
+            out.put('\\');
+            switch (c) {
+                case '"', '\\' -> out.put(c);
+                case '\n' -> out.put('n');
+                case '\r' -> out.put('r');
+                case '\t' -> out.put('t');
+                default -> {
+                    ascii("u00");
+                    out.put(ESCAPES[c >>> 4]);
+                    out.put(ESCAPES[c & 15]);
+                }
+            }
+        }
+        out.put(text, plainFrom, end - plainFrom);
+    }
+}

@@ -1,0 +1,178 @@
+package io.openwit.wire.otlp.loglines;
+
+import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.JsonText;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+
+/// Converts any JSON value to an AnyValue of OTLP without loss. It also reads `NaN`, `Infinity` and `-Infinity`, which
+/// Python writes. Not thread-safe.
+final class JsonValues {
+    /// Tags of the fields of a KeyValue.
+    static final int KEY = 10;
+    static final int VALUE = 18;
+
+    private static final int STRING_VALUE = 10;
+    private static final int BOOL_VALUE = 16;
+    private static final int INT_VALUE = 24;
+    private static final int DOUBLE_VALUE = 33;
+    private static final int ARRAY_VALUE = 42;
+    private static final int KVLIST_VALUE = 50;
+    private static final int ELEMENT = 10;
+
+    private final JsonText json;
+    private boolean bytesAreText;
+
+    /// @param json the text to read; its owner opens and closes it
+    JsonValues(JsonText json) {
+        this.json = json;
+    }
+
+    /// Sets whether an array of numbers up to 255 is a text. journald writes a text so if it has control characters or
+    /// invalid UTF-8. Source: systemd, "Journal JSON Format".
+    void bytesAreText(boolean areText) {
+        bytesAreText = areText;
+    }
+
+    /// Reads a value and writes it as the content of an AnyValue.
+    void write(ByteSink out) throws MalformedRequestException {
+        value(out, 1);
+    }
+
+    /// Skips a value.
+    ///
+    /// @param scratch holds the value temporarily
+    void skip(ByteSink scratch) throws MalformedRequestException {
+        int from = scratch.length();
+        write(scratch);
+        scratch.truncate(from);
+    }
+
+    /// Reads an object and writes its members as KeyValues.
+    ///
+    /// @param tag the tag to write before each KeyValue
+    void writeEntries(int tag, ByteSink out) throws MalformedRequestException {
+        entries(tag, out, 1);
+    }
+
+    private void value(ByteSink out, int depth) throws MalformedRequestException {
+        if (depth > JsonTranscoder.MAX_DEPTH) {
+            throw json.malformed("a value is nested deeper than " + JsonTranscoder.MAX_DEPTH);
+        }
+        if (bytesAreText && takeBytes(out)) {
+            return;
+        }
+        switch (json.next()) {
+            case '"' -> {
+                out.putTag(STRING_VALUE);
+                int start = out.openShort();
+                json.string(out);
+                out.closeShort(start);
+            }
+            case '{' -> {
+                out.putTag(KVLIST_VALUE);
+                int start = out.openMessage();
+                entries(ELEMENT, out, depth + 1);
+                out.closeMessage(start);
+            }
+            case '[' -> {
+                out.putTag(ARRAY_VALUE);
+                int start = out.openMessage();
+                elements(out, depth + 1);
+                out.closeMessage(start);
+            }
+            case 't', 'f' -> {
+                out.putTag(BOOL_VALUE);
+                out.put(json.bool() ? 1 : 0);
+            }
+            case 'n' -> {
+                if (!json.takeNull()) {
+                    throw json.malformed("expected a value");
+                }
+            }
+            default -> number(out);
+        }
+    }
+
+    /// Reads an array of bytes and writes it as a text. Returns false, and reads nothing, if another value comes next.
+    private boolean takeBytes(ByteSink out) throws MalformedRequestException {
+        int at = json.position();
+        int before = out.length();
+        out.putTag(STRING_VALUE);
+        int start = out.openShort();
+        boolean goesOn = json.take('[');
+        while (goesOn && json.next() >= '0' && json.next() <= '9') {
+            double number = json.number(out);
+            if (number != ((int) number & 0xFF)) {
+                break;
+            }
+            out.put((int) number);
+            if (json.take(']')) {
+                out.closeShort(start);
+                return true;
+            }
+            goesOn = json.take(',');
+        }
+        json.goTo(at);
+        out.truncate(before);
+        return false;
+    }
+
+    /// Converts an integer that fits in 64 bits to an int, and any other number to a double.
+    private void number(ByteSink out) throws MalformedRequestException {
+        if (json.wholeNext()) {
+            int at = json.position();
+            try {
+                long number = json.integer(true, out);
+                out.putTag(INT_VALUE);
+                out.putVarint(number);
+                return;
+            } catch (LargeRequestException e) {
+                throw e;
+            } catch (MalformedRequestException e) {
+                json.goTo(at); // does not fit in 64 bits
+            }
+        }
+        double special = json.nonFinite();
+        double number = special != 0 ? special : json.number(out);
+        out.putTag(DOUBLE_VALUE);
+        out.putFixed64(Double.doubleToRawLongBits(number));
+    }
+
+    private void elements(ByteSink out, int depth) throws MalformedRequestException {
+        json.expect('[');
+        if (json.take(']')) {
+            return;
+        }
+        do {
+            out.putTag(ELEMENT);
+            int start = out.openMessage();
+            value(out, depth);
+            out.closeMessage(start);
+        } while (json.take(','));
+        json.expect(']');
+    }
+
+    private void entries(int tag, ByteSink out, int depth) throws MalformedRequestException {
+        json.expect('{');
+        if (json.take('}')) {
+            return;
+        }
+        do {
+            out.putTag(tag);
+            int entry = out.openMessage();
+            out.putTag(KEY);
+            int key = out.openShort();
+            json.string(out);
+            out.closeShort(key);
+            json.expect(':');
+            out.putTag(VALUE);
+            int value = out.openMessage();
+            value(out, depth);
+            out.closeMessage(value);
+            out.closeMessage(entry);
+        } while (json.take(','));
+        json.expect('}');
+    }
+}

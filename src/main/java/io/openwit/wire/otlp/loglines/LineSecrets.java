@@ -1,0 +1,59 @@
+package io.openwit.wire.otlp.loglines;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.wire.otlp.loglines.LogNames.Field;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.Secrets;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.JsonText;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the members of a log line that must stay attributes. The operator's rules go by keys, and a value loses its
+/// key when a column takes it. Not thread-safe.
+final class LineSecrets {
+    private final JsonText json;
+    private RowRules rules = RowRules.NONE;
+    private Secrets secrets = new Secrets(rules);
+    private boolean isSuspended;
+
+    /// @param json the text with the line
+    LineSecrets(JsonText json) {
+        this.json = json;
+    }
+
+    void rules(RowRules next) {
+        if (!next.normalisation().equals(rules.normalisation())) {
+            rules = next;
+            secrets = new Secrets(next);
+        }
+    }
+
+    /// Sets whether the rules are ignored. A line that is read without them must not be written.
+    void suspend(boolean suspended) {
+        isSuspended = suspended;
+    }
+
+    /// The verdict on the key that `key` has from `from` to its end.
+    ///
+    /// @param owner the verdict on the object that has the key; null for the line itself
+    Verdict of(@Nullable Verdict owner, ByteSink key, int from) {
+        if (secrets.isEmpty() || isSuspended) {
+            return Secrets.KEPT;
+        }
+        String name = new String(key.array(), from, key.length() - from, UTF_8);
+        return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);
+    }
+
+    /// Whether a field may take the value from `from` to `end`.
+    boolean mayTake(Field field, Verdict verdict, int from, int end) {
+        // The service becomes an attribute of the resource, where the rules find it under its usual key.
+        return !needKey(verdict, from, end) || (field == Field.SERVICE && verdict.equals(secrets.of("service.name")));
+    }
+
+    /// Whether the rules would miss a secret in the value from `from` to `end` if it lost its key.
+    boolean needKey(Verdict verdict, int from, int end) {
+        return verdict.isSecret() || (!verdict.paths().isEmpty() && secrets.isFoundByPath(verdict, json, from, end));
+    }
+}

@@ -1,0 +1,272 @@
+package io.openwit.wire.otlp.loglines;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.loglines.LogNames.Field;
+import io.openwit.wire.otlp.loglines.LogNames.Name;
+import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.JsonText;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
+///
+/// Every member first becomes an attribute. If [LogNames] knows its name and its value fits, its field takes the value,
+/// and the attribute is left out. An object remains an attribute as a whole, even if a field has taken the value of one
+/// of its members. No field takes a value that the operator's rules drop or hash, so the rules find it as an attribute.
+final class LogLine {
+    /// Protobuf tag of a LogRecord's attributes.
+    private static final int ATTRIBUTE = 50;
+
+    private final JsonText json;
+    private final JsonValues values;
+    private final LineSecrets secrets;
+    private final LogFields fields;
+    private final ByteSink attributes;
+
+    /// Values inside objects, as AnyValues.
+    private final ByteSink inner;
+
+    /// Place in [#leftOut] of the value that [#unwrap] has replaced by its members.
+    private static final int WRAPPED = Field.values().length;
+
+    /// For each field: the [Slice] of [#attributes] with the member whose value it has taken.
+    private final long[] leftOut = new long[Field.values().length + 1];
+
+    /// Where the object [LogNames#MERGED] begins in the text, and the [Slice] of [#attributes] with its member; 0 if
+    /// the line has none.
+    private int mergedAt;
+
+    private long merged;
+
+    private boolean mayHaveEvents;
+    private boolean hasArray;
+    private boolean hasArrayOfObjects;
+    private boolean isOfJournal;
+
+    /// @param json the text to read; its owner opens and closes it
+    /// @param maxBytes largest size of a record in protobuf
+    LogLine(JsonText json, LineSecrets secrets, int maxBytes) {
+        this.secrets = secrets;
+        this.json = json;
+        values = new JsonValues(json);
+        fields = new LogFields(json, values, maxBytes);
+        attributes = new ByteSink(maxBytes);
+        inner = new ByteSink(maxBytes);
+    }
+
+    /// Releases the memory for the current line.
+    void release() {
+        fields.release();
+        attributes.release();
+        inner.release();
+    }
+
+    /// Reads the next JSON object of the text.
+    ///
+    /// @throws MalformedRequestException no JSON object comes next, or a value is nested too deeply
+    void read() throws MalformedRequestException {
+        int start = json.position();
+        readAfresh();
+        // The members that tell journald may come after its arrays of bytes.
+        if (isOfJournal && hasArray) {
+            json.goTo(start);
+            values.bytesAreText(true);
+            try {
+                readAfresh();
+            } finally {
+                values.bytesAreText(false);
+            }
+        }
+    }
+
+    private void readAfresh() throws MalformedRequestException {
+        fields.clear();
+        attributes.clear();
+        inner.clear();
+        Arrays.fill(leftOut, 0);
+        mayHaveEvents = false;
+        hasArray = false;
+        hasArrayOfObjects = false;
+        isOfJournal = false;
+        object();
+    }
+
+    /// Reads the next JSON object of the text as a part of the line. Its members win over those before.
+    void readInner() throws MalformedRequestException {
+        fields.giveWay();
+        object();
+    }
+
+    /// Whether [#read] has come to an array with a name that envelopes use, even if it has failed afterwards.
+    boolean mayHaveEvents() {
+        return mayHaveEvents;
+    }
+
+    boolean hasMessageOrLevel() {
+        return fields.has(Field.BODY) || fields.hasLevel();
+    }
+
+    boolean looksLikeEnvelope() {
+        return hasArrayOfObjects && !hasMessageOrLevel() && !fields.has(Field.TIME);
+    }
+
+    private void object() throws MalformedRequestException {
+        merged = 0;
+        json.expect('{');
+        if (!json.take('}')) {
+            do {
+                member();
+            } while (json.take(','));
+            json.expect('}');
+        }
+    }
+
+    /// Runtimes and log shippers keep the line of a logger in a line of their own: as the object [LogNames#MERGED], or
+    /// as a text in the message of a line without a level. The members of the logger's line become members of this line
+    /// and win over the others. Call it after [#read]; the position in the text is undefined afterwards.
+    ///
+    /// @param needsLevel whether a text counts only if it has a level. Any application may log JSON as its message
+    void unwrap(boolean needsLevel) throws MalformedRequestException {
+        if (merged != 0) {
+            leftOut[WRAPPED] = merged;
+            json.goTo(mergedAt);
+            readInner();
+            return;
+        }
+        byte[] text = fields.wrappedLine();
+        if (text.length == 0 || !isLine(text, needsLevel)) {
+            return;
+        }
+        int body = Field.BODY.ordinal();
+        leftOut[WRAPPED] = leftOut[body];
+        leftOut[body] = 0;
+        json.open(text, 0, text.length);
+        readInner();
+    }
+
+    private boolean isLine(byte[] text, boolean needsLevel) throws LargeRequestException {
+        json.open(text, 0, text.length);
+        fields.takeOnlyLevel(true);
+        try {
+            members("", null);
+            json.expect('}');
+            json.expectEnd();
+            return !needsLevel || fields.hasLevel();
+        } catch (LargeRequestException e) {
+            throw e;
+        } catch (MalformedRequestException e) {
+            return false; // a text that only begins like an object
+        } finally {
+            fields.takeOnlyLevel(false);
+        }
+    }
+
+    /// Reads a member of the line as an attribute, and offers its value to the fields.
+    private void member() throws MalformedRequestException {
+        int from = attributes.length();
+        attributes.putTag(ATTRIBUTE);
+        int attribute = attributes.openMessage();
+        attributes.putTag(JsonValues.KEY);
+        int key = attributes.openShort();
+        json.string(attributes);
+        String name = LogNames.plain("", attributes.array(), key, attributes.length() - key);
+        Verdict verdict = secrets.of(null, attributes, key);
+        attributes.closeShort(key);
+        json.expect(':');
+        int first = json.next();
+        int at = json.position();
+        isOfJournal |= LogNames.isOfJournal(name);
+        if (first == '[') {
+            mayHaveEvents |= !LogNames.marksOfEvents(name).isEmpty();
+            hasArray = true;
+            hasArrayOfObjects |= json.take('[') && json.next() == '{';
+            json.goTo(at);
+        }
+        attributes.putTag(JsonValues.VALUE);
+        int value = attributes.openMessage();
+        values.write(attributes);
+        attributes.closeMessage(value);
+        attributes.closeMessage(attribute);
+        int behind = json.position();
+        if (first == '{' && name.equals(LogNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
+            mergedAt = at;
+            merged = Slice.of(from, attributes.length() - from);
+        }
+        Field taker = offer(name, verdict, at, attributes, Slice.of(value, attributes.length() - value));
+        if (taker != null) {
+            leftOut[taker.ordinal()] = Slice.of(from, attributes.length() - from);
+        }
+        json.goTo(behind);
+    }
+
+    /// Offers the members of an object that remains an attribute.
+    ///
+    /// @param owner the verdict on the object's key; null for the line itself
+    private void members(String object, @Nullable Verdict owner) throws MalformedRequestException {
+        json.expect('{');
+        if (json.take('}')) {
+            return;
+        }
+        do {
+            int from = inner.length();
+            json.string(inner);
+            String name = LogNames.plain(object, inner.array(), from, inner.length() - from);
+            Verdict verdict = secrets.of(owner, inner, from);
+            inner.truncate(from);
+            json.expect(':');
+            int at = json.position();
+            values.write(inner);
+            int behind = json.position();
+            int end = inner.length();
+            if (offer(name, verdict, at, inner, Slice.of(from, end - from)) == null && inner.length() == end) {
+                inner.truncate(from);
+            }
+            json.goTo(behind);
+        } while (json.take(','));
+    }
+
+    /// Offers a value to the field that its name stands for, or the members of an object to theirs.
+    ///
+    /// @param at where the value begins in the text
+    /// @param in has the value as an AnyValue
+    /// @return the field that has taken the value; null if there is none
+    private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
+            throws MalformedRequestException {
+        fields.see(name);
+        Name known = LogNames.find(name);
+        if (known != null
+                && secrets.mayTake(known.field(), verdict, at, json.position())
+                && fields.take(known, at, in, value)) {
+            leftOut[known.field().ordinal()] = 0;
+            return known.field();
+        }
+        json.goTo(at);
+        if (!verdict.isSecret() && LogNames.hasMembers(name) && json.next() == '{') {
+            members(name, verdict);
+        }
+        return null;
+    }
+
+    /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
+    ByteSink resource() throws MalformedRequestException {
+        return fields.resource();
+    }
+
+    /// Writes the content of the LogRecord.
+    void write(ByteSink out) throws MalformedRequestException {
+        fields.writeHead(out);
+        Arrays.sort(leftOut);
+        int at = 0;
+        for (long member : leftOut) {
+            if (member != 0) {
+                out.put(attributes.array(), at, Slice.at(member) - at);
+                at = Slice.end(member);
+            }
+        }
+        out.put(attributes.array(), at, attributes.length() - at);
+        fields.writeIds(out);
+    }
+}

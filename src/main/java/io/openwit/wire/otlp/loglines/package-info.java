@@ -1,0 +1,11 @@
+/// Converts the lines that loggers write, as JSON or plain text, to an OTLP request in protobuf.
+///
+/// 1. [NdjsonTranscoder] and [TextTranscoder] read the lines of a request, and [LogRequest] writes the records.
+/// 2. [CriLines] and [LogEnvelopes] unwrap the lines of container runtimes and clouds.
+/// 3. [LogLine] reads one JSON object. [LogFields] finds its time, level and body by the names in [LogNames], and the
+///    other members become attributes.
+/// 4. [LogTimes] and [LogSeverities] read the forms in which loggers write times and levels.
+@NullMarked
+package io.openwit.wire.otlp.loglines;
+
+import org.jspecify.annotations.NullMarked;

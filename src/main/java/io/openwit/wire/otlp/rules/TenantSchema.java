@@ -1,0 +1,20 @@
+package io.openwit.wire.otlp.rules;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.util.Optional;
+
+/// A schema, and the rows to which it applies.
+///
+/// @param tenant empty for all tenants
+public record TenantSchema(Optional<TenantId> tenant, Signal signal, RowSchema schema) {
+    /// Whether the schema applies to the rows of this tenant and signal.
+    public boolean matches(TenantId other, Signal otherSignal) {
+        return signal == otherSignal && (tenant.isEmpty() || tenant.get().equals(other));
+    }
+
+    /// Whether `later` can never apply if this schema comes first.
+    public boolean hides(TenantSchema later) {
+        return signal == later.signal && (tenant.isEmpty() || tenant.equals(later.tenant));
+    }
+}

@@ -1,0 +1,126 @@
+package io.openwit.wire.otlp.wire;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.wire.OtlpMessages.Field;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import java.util.Objects;
+
+/// Checks that a message is well formed, without storing any of it. Not thread-safe.
+///
+/// It serves messages that leave no row. Protobuf replaces an earlier member of a oneof by a later one, but still
+/// refuses a request in which the replaced member is broken. And each part of a split submessage must be complete.
+public final class WireCheck {
+    private final Wire wire;
+    private final int maxDepth;
+
+    /// Unknown fields of the messages that were checked.
+    private final UnknownFields unknown = new UnknownFields();
+
+    public WireCheck(Wire wire, int maxDepth) {
+        this.wire = wire;
+        this.maxDepth = maxDepth;
+    }
+
+    /// @param depth nesting depth of the value itself
+    public void anyValue(long value, int depth) throws MalformedRequestException {
+        message(OtlpMessages.ANY_VALUE, Slice.at(value), Slice.end(value), depth - 1);
+    }
+
+    /// @param depth nesting depth of the values in the array or kvlist
+    public void nested(byte letter, long value, int depth) throws MalformedRequestException {
+        MessageType type = member(OtlpMessages.ANY_VALUE, letter == 'a' ? "arrayValue" : "kvlistValue");
+        message(type, Slice.at(value), Slice.end(value), depth - 1);
+    }
+
+    public void scope(Signal signal, long scope) throws MalformedRequestException {
+        message(member(ofScope(signal), "scope"), Slice.at(scope), Slice.end(scope), 0);
+    }
+
+    /// Checks a submessage, such as the status of a span or the buckets of a metric point.
+    public void memberOf(MessageType owner, String name, long content) throws MalformedRequestException {
+        message(member(owner, name), Slice.at(content), Slice.end(content), 0);
+    }
+
+    /// Whether a request is well formed.
+    public boolean isRequest(Signal signal, int from, int end) {
+        try {
+            message(OtlpMessages.request(signal), from, end, 0);
+            return true;
+        } catch (MalformedRequestException _) {
+            return false;
+        }
+    }
+
+    /// The fields of a request, at any depth, that have an unknown number or another type than OTLP says. If the
+    /// request is malformed, only those before the mistake.
+    public UnknownFields unknownFields(Signal signal, int from, int end) {
+        unknown.clear();
+        isRequest(signal, from, end);
+        return unknown;
+    }
+
+    public static MessageType ofResource(Signal signal) {
+        return switch (signal) {
+            case LOGS -> member(OtlpMessages.request(signal), "resourceLogs");
+            case TRACES -> member(OtlpMessages.request(signal), "resourceSpans");
+            case METRICS -> member(OtlpMessages.request(signal), "resourceMetrics");
+        };
+    }
+
+    public static MessageType ofScope(Signal signal) {
+        return switch (signal) {
+            case LOGS -> member(ofResource(signal), "scopeLogs");
+            case TRACES -> member(ofResource(signal), "scopeSpans");
+            case METRICS -> member(ofResource(signal), "scopeMetrics");
+        };
+    }
+
+    public static MessageType member(MessageType owner, String name) {
+        return Objects.requireNonNull(Objects.requireNonNull(owner.find(name), name).message(), name);
+    }
+
+    /// @param depth number of AnyValues around the message
+    private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
+        int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
+        if (inside > maxDepth) {
+            throw wire.malformed("values are nested deeper than " + maxDepth, from);
+        }
+        int at = from;
+        while (at < end) {
+            long head = wire.head(at, end);
+            at = Wire.behind(head);
+            int tag = Wire.tag(head);
+            Field field = type.field(tag >>> 3);
+            if (field == null || (tag & 7) != 2 || field.kind().wireType == 2 && field.message() == null) {
+                if (field == null || (tag & 7) != field.kind().wireType) {
+                    unknown.add(tag >>> 3);
+                }
+                at = wire.skip(head, end);
+                continue;
+            }
+            long content = wire.slice(at, end);
+            at = Slice.end(content);
+            if (field.message() != null) {
+                message(field.message(), Slice.at(content), at, inside);
+            } else if (field.repeated()) {
+                packed(field, Slice.at(content), at);
+            } else {
+                unknown.add(tag >>> 3); // a single number has no length
+            }
+        }
+    }
+
+    private void packed(Field field, int from, int end) throws MalformedRequestException {
+        int at = from;
+        while (at < end) {
+            if (field.kind().wireType == 0) {
+                wire.varint(at, end);
+                at = wire.next;
+            } else {
+                wire.fixed64(at, end);
+                at += 8;
+            }
+        }
+    }
+}

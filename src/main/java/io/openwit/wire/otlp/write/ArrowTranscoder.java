@@ -1,0 +1,40 @@
+package io.openwit.wire.otlp.write;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.foreign.ForeignRows;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+
+/// Translates rows in Arrow's IPC format to an OTLP request, so that they are read, checked and counted like any
+/// others.
+public final class ArrowTranscoder {
+    private ArrowTranscoder() {}
+
+    /// Appends all rows to `target` as one request.
+    ///
+    /// @param tenant the client's tenant; rows of other tenants are refused
+    /// @param bytes an IPC stream from 0 to `length`
+    /// @param memory for opened rows; what it throws is passed on
+    /// @return number of bytes in `target`
+    /// @throws MalformedRequestException the bytes are malformed, or a column does not fit
+    public static int toProtobuf(
+            Signal signal, TenantId tenant, byte[] bytes, int length, ByteSink target, ForeignRows.Memory memory)
+            throws MalformedRequestException {
+        try {
+            ForeignRows all = new ForeignRows(signal, tenant, bytes, length, memory);
+            for (SealedRows rows = all.next(); rows != null; rows = all.next()) {
+                new OtlpWriter(rows).write(target);
+            }
+            return target.length();
+        } catch (MalformedBatchException e) {
+            if (e.getCause() instanceof LargeRequestException large) {
+                throw large;
+            }
+            throw new MalformedRequestException(String.valueOf(e.getMessage()), e);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.openwit.wire.otlp.write;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.BitSet;
+import java.util.function.IntUnaryOperator;
+
+/// Writes stored rows as an OTLP export request in protobuf: the reverse of `OtlpReader`. For JSON see
+/// `OtlpJsonWriter`. Not thread-safe.
+///
+/// Written rows that follow one another with the same resource, scope and metric share these messages. The order of the
+/// rows stays. The result equals the request that was read, except for what the reader mended and for what no column
+/// holds: the order of attributes, the payload bits of a NaN in an attribute or a body, and whether an attribute
+/// without a value had an empty one.
+public final class OtlpWriter {
+    private final int rowCount;
+    private final FieldWriter out = new FieldWriter();
+    private final RowWriter rows;
+    private final OpenMessages around;
+
+    public OtlpWriter(SealedRows opened) {
+        rowCount = opened.rows();
+        ValueWriter values = new ValueWriter(out);
+        AttributesWriter attributes = new AttributesWriter(out, values);
+        SharedMessage resource = new ResourceWriter(opened, out, attributes);
+        SharedMessage scope = new ScopeWriter(opened, out, attributes);
+        rows = switch (opened.signal()) {
+            case LOGS -> new LogWriter(opened, out, values, attributes);
+            case TRACES -> new SpanWriter(opened, out, attributes);
+            case METRICS -> new PointWriter(opened, out, attributes);
+        };
+        around = rows instanceof PointWriter data
+                ? new OpenMessages(out, resource, scope, new MetricWriter(opened, out, attributes), data)
+                : new OpenMessages(out, resource, scope);
+    }
+
+    /// Appends all rows to `target` as one request.
+    ///
+    /// @throws MalformedBatchException as in [#write(int, int, ByteSink)]
+    public void write(ByteSink target) throws MalformedBatchException {
+        write(0, rowCount, target);
+    }
+
+    /// Appends the rows from `from` to before `end` to `target` as one request.
+    ///
+    /// @throws MalformedBatchException a value does not match its type, or the request is larger than `target` allows;
+    ///     `target` then has its former content
+    public void write(int from, int end, ByteSink target) throws MalformedBatchException {
+        if (from < 0 || end < from || end > rowCount) {
+            throw new IllegalArgumentException("no rows " + from + " to " + end + " among " + rowCount);
+        }
+        write(row -> Math.max(row, from) < end ? Math.max(row, from) : -1, Integer.MAX_VALUE, target);
+    }
+
+    /// Appends the wanted rows to `target`, until the next one would make it longer than `maxBytes`. An empty target
+    /// takes the first row in any case.
+    ///
+    /// @return the row after the last one that was written; 0 if none was
+    /// @throws MalformedBatchException as in [#write(int, int, ByteSink)], or a wanted row does not exist
+    public int write(BitSet wanted, int maxBytes, ByteSink target) throws MalformedBatchException {
+        if (wanted.length() > rowCount) {
+            throw new MalformedBatchException(
+                    "sealed rows have " + rowCount + " rows, but the header refers to row " + (wanted.length() - 1));
+        }
+        return write(wanted::nextSetBit, maxBytes, target);
+    }
+
+    /// @param next returns the first row to write from its argument on, or -1
+    private int write(IntUnaryOperator next, int maxBytes, ByteSink target) throws MalformedBatchException {
+        int start = target.length();
+        out.open(target);
+        around.begin();
+        try {
+            int end = 0;
+            for (int row = next.applyAsInt(0); row >= 0; row = next.applyAsInt(end)) {
+                boolean isFirst = target.length() == 0;
+                around.enter(row);
+                rows.write(row);
+                if (around.closedLength() > maxBytes && !isFirst) {
+                    around.undo();
+                    break;
+                }
+                end = row + 1;
+            }
+            around.close();
+            return end;
+        } catch (MalformedRequestException e) {
+            target.truncate(start);
+            throw new MalformedBatchException("rows cannot be written as OTLP: " + e.getMessage(), e);
+        }
+    }
+}

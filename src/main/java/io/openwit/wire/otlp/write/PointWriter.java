@@ -1,0 +1,219 @@
+package io.openwit.wire.otlp.write;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Locale;
+
+/// Writes rows as data points, and the Gauge, Sum or other message that holds them: the reverse of `PointReader`.
+///
+/// Source: opentelemetry-proto 1.11, `Metric`.
+final class PointWriter implements RowWriter, SharedMessage {
+    private static final Type[] TYPES = Type.values();
+
+    private final FieldWriter out;
+    private final AttributesWriter attributes;
+    private final OpenedColumn type;
+    private final OpenedColumn temporality;
+    private final OpenedColumn monotonic;
+    private final OpenedColumn startTime;
+    private final OpenedColumn time;
+    private final OpenedColumn value;
+    private final OpenedColumn valueInt;
+    private final OpenedColumn count;
+    private final OpenedColumn sum;
+    private final OpenedColumn min;
+    private final OpenedColumn max;
+    private final OpenedColumn bucketCounts;
+    private final OpenedColumn explicitBounds;
+    private final OpenedColumn scale;
+    private final OpenedColumn zeroCount;
+    private final OpenedColumn zeroThreshold;
+    private final OpenedColumn positiveOffset;
+    private final OpenedColumn negativeOffset;
+    private final OpenedColumn positive;
+    private final OpenedColumn negative;
+    private final OpenedColumn quantiles;
+    private final OpenedColumn exemplars;
+    private final OpenedColumn flags;
+    private final OpenedColumn map;
+    private final OpenedColumn types;
+
+    /// The type of the open metric.
+    private Type openType = Type.GAUGE;
+
+    /// The values of the column `type`.
+    private enum Type {
+        GAUGE(5),
+        SUM(7),
+        HISTOGRAM(9),
+        EXPONENTIAL_HISTOGRAM(10),
+        SUMMARY(11);
+
+        /// The number of the field in a Metric.
+        private final int number;
+
+        private final String label = name().toLowerCase(Locale.ROOT);
+
+        Type(int number) {
+            this.number = number;
+        }
+    }
+
+    PointWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
+        this.out = out;
+        this.attributes = attributes;
+        type = rows.column("type");
+        temporality = rows.column("temporality");
+        monotonic = rows.column("monotonic");
+        startTime = rows.column("start_time");
+        time = rows.column("time");
+        value = rows.column("value");
+        valueInt = rows.column("value_int");
+        count = rows.column("count");
+        sum = rows.column("sum");
+        min = rows.column("min");
+        max = rows.column("max");
+        bucketCounts = rows.column("bucket_counts");
+        explicitBounds = rows.column("explicit_bounds");
+        scale = rows.column("scale");
+        zeroCount = rows.column("zero_count");
+        zeroThreshold = rows.column("zero_threshold");
+        positiveOffset = rows.column("positive_offset");
+        negativeOffset = rows.column("negative_offset");
+        positive = rows.column("positive");
+        negative = rows.column("negative");
+        quantiles = rows.column("quantiles");
+        exemplars = rows.column("exemplars");
+        flags = rows.column("flags");
+        map = rows.column("attributes");
+        types = rows.column("attributes_types");
+    }
+
+    /// [MetricWriter] finds the changes.
+    @Override
+    public boolean changes(int before, int row) {
+        return false;
+    }
+
+    @Override
+    public int open(int row) throws MalformedRequestException {
+        openType = typeOf(row);
+        return out.openMessage(openType.number);
+    }
+
+    private Type typeOf(int row) throws MalformedRequestException {
+        String label = type.isNull(row) ? "" : new String(type.bytes(), type.from(row), type.length(row), UTF_8);
+        for (Type known : TYPES) {
+            if (known.label.equals(label)) {
+                return known;
+            }
+        }
+        throw new MalformedRequestException("column type must be gauge, sum, histogram, exponential_histogram or"
+                + " summary, and is " + (label.isEmpty() ? "null" : label));
+    }
+
+    @Override
+    public void writeTail(int row) throws MalformedRequestException {
+        out.varint(2, temporality, row);
+        if (!monotonic.isNull(row) && monotonic.bool(row)) {
+            out.varint(3, 1);
+        }
+    }
+
+    @Override
+    public void write(int row) throws MalformedRequestException {
+        int point = out.openMessage(1);
+        switch (openType) {
+            case GAUGE, SUM -> numberPoint(row);
+            case HISTOGRAM -> histogramPoint(row);
+            case EXPONENTIAL_HISTOGRAM -> exponentialPoint(row);
+            case SUMMARY -> summaryPoint(row);
+        }
+        out.closeMessage(point);
+    }
+
+    private void numberPoint(int row) throws MalformedRequestException {
+        out.fixed64(2, startTime, row);
+        out.fixed64(3, time, row);
+        out.present64(4, value, row);
+        exemplars(5, row);
+        out.present64(6, valueInt, row);
+        attributes.write(7, map, types, row);
+        out.varint(8, flags, row);
+    }
+
+    private void histogramPoint(int row) throws MalformedRequestException {
+        out.fixed64(2, startTime, row);
+        out.fixed64(3, time, row);
+        out.fixed64(4, count, row);
+        out.present64(5, sum, row);
+        out.packed64(6, bucketCounts, row);
+        out.packed64(7, explicitBounds, row);
+        exemplars(8, row);
+        attributes.write(9, map, types, row);
+        out.varint(10, flags, row);
+        out.present64(11, min, row);
+        out.present64(12, max, row);
+    }
+
+    private void exponentialPoint(int row) throws MalformedRequestException {
+        attributes.write(1, map, types, row);
+        out.fixed64(2, startTime, row);
+        out.fixed64(3, time, row);
+        out.fixed64(4, count, row);
+        out.present64(5, sum, row);
+        out.zigZag(6, scale, row);
+        out.fixed64(7, zeroCount, row);
+        buckets(8, positiveOffset, positive, row);
+        buckets(9, negativeOffset, negative, row);
+        out.varint(10, flags, row);
+        exemplars(11, row);
+        out.present64(12, min, row);
+        out.present64(13, max, row);
+        out.fixed64(14, zeroThreshold, row);
+    }
+
+    /// Writes buckets. If the offset and the counts are null, the point has no such message.
+    private void buckets(int number, OpenedColumn offset, OpenedColumn counts, int row)
+            throws MalformedRequestException {
+        if (!offset.isNull(row) || counts.end(row) > counts.first(row)) {
+            int buckets = out.openMessage(number);
+            out.zigZag(1, offset, row);
+            out.packedVarints(2, counts, row);
+            out.closeMessage(buckets);
+        }
+    }
+
+    private void summaryPoint(int row) throws MalformedRequestException {
+        out.fixed64(2, startTime, row);
+        out.fixed64(3, time, row);
+        out.fixed64(4, count, row);
+        out.fixed64(5, sum, row);
+        OpenedColumn each = quantiles.elements();
+        for (int at = quantiles.first(row); at < quantiles.end(row); at++) {
+            int quantile = out.openMessage(6);
+            out.fixed64(1, each.member("quantile"), at);
+            out.fixed64(2, each.member("value"), at);
+            out.closeMessage(quantile);
+        }
+        attributes.write(7, map, types, row);
+        out.varint(8, flags, row);
+    }
+
+    private void exemplars(int number, int row) throws MalformedRequestException {
+        OpenedColumn each = exemplars.elements();
+        for (int at = exemplars.first(row); at < exemplars.end(row); at++) {
+            int exemplar = out.openMessage(number);
+            out.fixed64(2, each.member("time"), at);
+            out.present64(3, each.member("value"), at);
+            out.text(4, each.member("span_id"), at);
+            out.text(5, each.member("trace_id"), at);
+            out.present64(6, each.member("value_int"), at);
+            attributes.write(7, each.member("attributes"), each.member("types"), at);
+            out.closeMessage(exemplar);
+        }
+    }
+}

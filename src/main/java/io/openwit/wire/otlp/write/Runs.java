@@ -1,0 +1,43 @@
+package io.openwit.wire.otlp.write;
+
+import io.openwit.wire.columnar.read.OpenedColumn;
+
+/// Finds where the values of some columns change, such as those of the resource. Not thread-safe.
+///
+/// Design note: most rows have the resource of the row before them. Comparing the columns row by row would take as
+/// long as writing several attributes, so each column looks ahead for its next change.
+final class Runs {
+    /// Limits the work that is lost when one part of a map stays the same and another part changes with each row.
+    private static final int LOOK_AHEAD_ROWS = 64;
+
+    private final OpenedColumn[] columns;
+
+    /// For each column: the rows from the last call up to before this one are equal.
+    private final int[] ends;
+
+    /// The smallest of [#ends].
+    private int end;
+
+    Runs(OpenedColumn... columns) {
+        this.columns = columns;
+        ends = new int[columns.length];
+    }
+
+    /// See [SharedMessage#changes].
+    boolean changes(int before, int row) {
+        if (before >= 0 && row < end) {
+            return false;
+        }
+        boolean changes = before < 0;
+        end = Integer.MAX_VALUE;
+        for (int i = 0; i < columns.length; i++) {
+            if (before < 0 || row >= ends[i]) {
+                OpenedColumn column = columns[i];
+                changes = changes || !column.same(before, row);
+                ends[i] = column.endOfRun(row, Math.min(row + LOOK_AHEAD_ROWS, column.count()));
+            }
+            end = Math.min(end, ends[i]);
+        }
+        return changes;
+    }
+}

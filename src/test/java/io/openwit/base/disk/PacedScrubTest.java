@@ -1,0 +1,47 @@
+package io.openwit.base.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.wal.ManualClocks;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class PacedScrubTest {
+    private final ManualClocks clocks = new ManualClocks();
+    private final AtomicLong counted = new AtomicLong();
+
+    /// @return number of steps that did something in a minute
+    private int stepsInAMinute(PacedScrub.Check check) {
+        PacedScrub scrub = new PacedScrub(check, clocks, counted::addAndGet);
+        int steps = 0;
+        for (int millis = 0; millis < 60_000; millis++) {
+            steps += scrub.step() ? 1 : 0;
+            clocks.pass(1_000_000);
+        }
+        return steps;
+    }
+
+    @Test
+    void largeFilesAreReadAtTheLimitedRate() {
+        stepsInAMinute(() -> OptionalLong.of(1 << 20));
+
+        assertThat(counted).hasValue(60 * PacedScrub.BYTES_PER_SECOND);
+    }
+
+    @Test
+    void smallFilesAreNotOpenedInAFlood() {
+        assertThat((long) stepsInAMinute(() -> OptionalLong.of(1)))
+                .isLessThanOrEqualTo(60 * PacedScrub.BYTES_PER_SECOND / PacedScrub.MIN_STEP_BYTES);
+    }
+
+    @Test
+    void theScrubRestsAfterARoundAndAfterAFailure() {
+        assertThat(stepsInAMinute(OptionalLong::empty)).isEqualTo(1);
+        assertThat(stepsInAMinute(() -> {
+            throw new IOException("the volume is away");
+        }))
+                .isEqualTo(1);
+    }
+}

@@ -1,0 +1,40 @@
+package io.openwit.base.natives;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Test;
+
+class LoadFailureTest {
+    @Test
+    void aMissingLibraryOfTheSystemIsNamed() {
+        Error failure = new UnsatisfiedLinkError(
+                "/tmp/libduckdb_java1.so: libstdc++.so.6: cannot open shared object file: No such file or directory");
+
+        assertThat(LoadFailure.explain(new ExecutionException(failure)).orElseThrow())
+                .contains("install the package that has libstdc++.so.6");
+    }
+
+    @Test
+    void aLibraryThatCannotBeUnpackedOrMappedAsksForADirectory() {
+        Error unwritten = new ExceptionInInitializerError(new RuntimeException(new IOException("No space left")));
+        Error unmapped = new UnsatisfiedLinkError("/tmp/a.so: failed to map segment from shared object\nmore lines");
+
+        assertThat(LoadFailure.explain(unwritten).orElseThrow()).contains("No space left", "set TMPDIR");
+        assertThat(LoadFailure.explain(unmapped).orElseThrow()).hasLineCount(1).contains("set TMPDIR");
+    }
+
+    @Test
+    void otherFailuresAreNotBlamedOnNativeLibraries() {
+        assertThat(LoadFailure.explain(new IOException("No space left"))).isEmpty();
+        assertThat(LoadFailure.explain(new ExceptionInInitializerError(new IllegalStateException()))).isEmpty();
+    }
+
+    @Test
+    void anotherPlatformIsToldWhatItLacks() {
+        assertThat(new Platform("Linux", "amd64", false).mismatch()).isEmpty();
+        assertThat(new Platform("Linux", "aarch64", false).mismatch().orElseThrow()).contains("DuckDB", "aarch64");
+        assertThat(new Platform("Linux", "amd64", true).mismatch().orElseThrow()).contains("musl", "glibc");
+    }
+}

@@ -1,0 +1,77 @@
+package io.openwit.base.postgres;
+
+import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The directory of an [EmbeddedPostgresServer] right after `initdb`. It is made once, and a copy of it costs a tenth
+/// of another `initdb`.
+public final class PostgresTemplate {
+    /// All tests share this directory, so that Postgres' programs are unpacked once.
+    public static final Path BINARIES = Path.of(System.getProperty("java.io.tmpdir"), "openwit-test-postgres");
+
+    private PostgresTemplate() {}
+
+    /// Makes `directory` that of an embedded Postgres without tables, unless it exists already.
+    public static void copyTo(Path directory) throws IOException {
+        if (Files.exists(directory.resolve("data"))) {
+            return;
+        }
+        Path template = template();
+        Files.createDirectories(directory);
+        Files.copy(template.resolve("password"), directory.resolve("password"), COPY_ATTRIBUTES);
+        try (Stream<Path> tree = Files.walk(template.resolve("data"))) {
+            for (Path path : tree.toList()) {
+                Files.copy(path, directory.resolve(template.relativize(path)), COPY_ATTRIBUTES);
+            }
+        }
+    }
+
+    /// Starts an embedded Postgres in a copy of the template.
+    public static EmbeddedPostgresServer start(Path directory) throws IOException {
+        copyTo(directory);
+        return EmbeddedPostgresServer.start(directory, BINARIES, new SecureRandom());
+    }
+
+    /// The command that runs one of Postgres' programs.
+    public static List<String> command(String program, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(withoutRoot());
+        String lastStart = Files.readString(template().resolve("data/postmaster.opts"));
+        command.add(Path.of(lastStart.split(" ", 2)[0]).resolveSibling(program).toString());
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    /// What precedes a command that refuses to run as root.
+    static List<String> withoutRoot() {
+        return "root".equals(System.getProperty("user.name")) ? List.of("unshare", "-U", "--") : List.of();
+    }
+
+    private static synchronized Path template() throws IOException {
+        // Another version of Postgres has another size, and cannot open the data of this one.
+        long version = PostgresTemplate.class.getResource("/postgres-linux-x86_64.txz").openConnection()
+                .getContentLengthLong();
+        Path template = BINARIES.resolve("template-" + version);
+        Files.createDirectories(BINARIES,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        try (FileChannel lock = FileChannel.open(BINARIES.resolve("template.lock"), CREATE, WRITE);
+                var _ = lock.lock()) {
+            if (!Files.exists(template)) {
+                Path unfinished = Files.createTempDirectory(BINARIES, "unfinished-");
+                EmbeddedPostgresServer.start(unfinished, BINARIES, new SecureRandom()).close();
+                Files.move(unfinished, template);
+            }
+        }
+        return template;
+    }
+}

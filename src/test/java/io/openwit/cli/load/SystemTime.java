@@ -1,0 +1,16 @@
+package io.openwit.cli.load;
+
+import io.openwit.base.model.Clocks;
+
+/// The system clocks, for runs against real servers.
+record SystemTime() implements Clocks {
+    @Override
+    public long wallNanos() {
+        return System.currentTimeMillis() * 1_000_000;
+    }
+
+    @Override
+    public long monotonicNanos() {
+        return System.nanoTime();
+    }
+}

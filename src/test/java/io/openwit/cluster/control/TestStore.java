@@ -1,0 +1,79 @@
+package io.openwit.cluster.control;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/// Keeps what Postgres would keep, and can be away.
+public final class TestStore implements ControlStore {
+    public final Map<NodeId, DrainOrder> orders = new HashMap<>();
+
+    /// Drains without a time, as in a Postgres that has no record of undrains.
+    public final Set<NodeId> drains = new HashSet<>();
+
+    public boolean away;
+    private final Clocks clocks;
+    private Lease lease = new Lease("", 0);
+    private long endNanos;
+    private long micros;
+
+    public TestStore(Clocks clocks) {
+        this.clocks = clocks;
+        endNanos = clocks.monotonicNanos();
+    }
+
+    private void answer() throws IOException {
+        if (away) {
+            throw new IOException("Postgres is away");
+        }
+    }
+
+    @Override
+    public Lease lease(String candidate, long above, Duration length) throws IOException {
+        answer();
+        boolean ended = clocks.monotonicNanos() - endNanos >= 0;
+        if (ended || lease.holder().equals(candidate)) {
+            long term = ended || lease.term() < above ? Math.max(lease.term(), above) + 1 : lease.term();
+            lease = new Lease(candidate, term);
+            endNanos = clocks.monotonicNanos() + length.toNanos();
+        }
+        return lease;
+    }
+
+    @Override
+    public void release(String candidate) throws IOException {
+        answer();
+        if (lease.holder().equals(candidate)) {
+            endNanos = clocks.monotonicNanos();
+        }
+    }
+
+    @Override
+    public Map<NodeId, DrainOrder> orders() throws IOException {
+        answer();
+        Map<NodeId, DrainOrder> all = new HashMap<>(orders);
+        drains.forEach(node -> all.put(node, DrainOrder.UNTIMED_DRAIN));
+        return all;
+    }
+
+    @Override
+    public DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException {
+        micros = Math.max(micros, after.micros()) + 1;
+        DrainOrder order = new DrainOrder(wanted, micros);
+        restore(node, order);
+        return order;
+    }
+
+    @Override
+    public void restore(NodeId node, DrainOrder order) throws IOException {
+        answer();
+        drains.remove(node);
+        orders.merge(node, order, (stored, given) -> stored.micros() < given.micros() ? given : stored);
+    }
+}

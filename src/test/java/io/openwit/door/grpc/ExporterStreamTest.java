@@ -1,0 +1,122 @@
+package io.openwit.door.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.openwit.base.model.Signal;
+import io.openwit.door.DoorFixture;
+import io.openwit.gateway.access.Authentication.Known;
+import io.openwit.gateway.access.Peer;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Streams whose clients never read their answers.
+class ExporterStreamTest {
+    private static final int MAX_BYTES = 1 << 20;
+
+    private final DoorFixture behind = new DoorFixture();
+    private final Reception.Factory receptions = new Reception.Factory(MAX_BYTES, MAX_BYTES);
+
+    @AfterEach
+    void close() {
+        behind.close();
+    }
+
+    /// A client that sends without a pause always has to wait, but its requests are read.
+    @Test
+    void aStreamEndsOnlyWhenNoRequestWasReadForLong() {
+        StuckCall call = new StuckCall();
+        ExporterStream stream = open(call);
+        for (int i = 0; i < 2 * ExporterStream.MAX_IDLE_CHECKS; i++) {
+            stream.onMessage(new ByteArrayInputStream(new byte[1]));
+            stream.check();
+        }
+        assertThat(call.end).isNull();
+
+        for (int i = 0; i < ExporterStream.MAX_IDLE_CHECKS; i++) {
+            stream.check();
+        }
+        assertThat(call.end).isNotNull().extracting(Status::getCode).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+
+    /// The connection of a stream that is not read buffers what its client sends.
+    @Test
+    void waitingStreamsShareTheMemoryForArrivingMessages() {
+        List<StuckCall> calls = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            calls.add(new StuckCall());
+            open(calls.getLast());
+        }
+
+        assertThat(calls.subList(0, 8)).allMatch(call -> call.end == null);
+        assertThat(calls.subList(8, 10)).allMatch(call -> call.end != null
+                && Reception.TOO_MUCH_AT_ONCE.message().equals(call.end.getDescription()));
+    }
+
+    private ExporterStream open(StuckCall call) {
+        Peer peer = new Peer(
+                BulkService.SOURCE,
+                "test",
+                Optional.empty(),
+                name -> name.equals("authorization") ? "Bearer " + DoorFixture.TOKEN : null);
+        Known known = (Known) behind.gateway.authenticate(peer, Signal.LOGS);
+        Reception reception = (Reception) receptions.newServerStreamTracer("Append", new Metadata());
+        reception.belongsTo(known.caller().tenant());
+        ExporterStream stream = new ExporterStream(
+                call,
+                behind.gateway,
+                peer,
+                known.caller(),
+                "",
+                MAX_BYTES,
+                reception,
+                new Failures(BulkService.SOURCE, behind.telemetry.metrics()),
+                _ -> {});
+        reception.onExcess(stream);
+        stream.begin();
+        return stream;
+    }
+
+    /// A call that never has room for an answer.
+    private static final class StuckCall extends ServerCall<InputStream, byte[]> {
+        private @Nullable Status end;
+
+        @Override
+        public boolean isReady() {
+            return false;
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(byte[] message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            end = status;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<InputStream, byte[]> getMethodDescriptor() {
+            throw new UnsupportedOperationException();
+        }
+    }
+}

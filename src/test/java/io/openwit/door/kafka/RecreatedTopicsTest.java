@@ -1,0 +1,191 @@
+package io.openwit.door.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.door.DoorFixture;
+import io.openwit.door.kafka.KafkaClient.Range;
+import io.openwit.door.kafka.KafkaClient.TopicId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RecreatedTopicsTest {
+    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+
+    private final DoorFixture door = new DoorFixture();
+    private final PlayedClient client = new PlayedClient();
+    private final Partitions partitions = new Partitions(client, door.clocks, door.telemetry);
+    private Placement placement = placement(false);
+    private RecreatedTopics topics = new RecreatedTopics(client, partitions, placement, 0);
+    private long now;
+
+    @AfterEach
+    void close() {
+        door.close();
+    }
+
+    private Placement placement(boolean fromEarliest) {
+        return new Placement(
+                new KafkaConfig(
+                        List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+                        fromEarliest,
+                        1,
+                        Duration.ofSeconds(1)),
+                client,
+                new LostRecords(door.telemetry),
+                door.clocks,
+                door.telemetry);
+    }
+
+    private void begin() {
+        client.committed.put(PARTITION, new Progress(100, ""));
+        client.range = new Range(10, 200);
+        placement.add(PARTITION);
+    }
+
+    private void place() {
+        placement.place(partitions::begin);
+    }
+
+    /// Simulates a request to the brokers that returns this id.
+    private void say(String id) throws KafkaFailure {
+        say("cluster", id);
+    }
+
+    private void say(String cluster, String id) throws KafkaFailure {
+        client.ids.put(PARTITION.topic(), new TopicId(cluster, id));
+        now += 10_000_000_000L;
+        topics.look(now);
+        topics.look(now);
+    }
+
+    private long toRead() {
+        place();
+        PartitionWork work = partitions.find(PARTITION);
+        return work == null ? -1 : work.toRead();
+    }
+
+    @Test
+    void aTopicWithAnotherIdIsReadFromItsBeginningWhateverTheGroupKnows() throws Exception {
+        begin();
+        place();
+        partitions.all().forEach(work -> work.sawEnd(120));
+        say("one");
+        say("one");
+        assertThat(toRead()).isEqualTo(100);
+        say("other");
+
+        assertThat(client.told.getLast()).as("for whoever gets it next")
+                .isEqualTo(Map.of(PARTITION, new Progress(0, "").in(new TopicId("cluster", "other"))));
+        assertThat(toRead()).isEqualTo(10);
+        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 100 to 119 are lost");
+    }
+
+    @Test
+    void anUnplacedPartitionOfARecreatedTopicIsReadFromItsBeginning() throws Exception {
+        begin();
+        say("one");
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+    }
+
+    @Test
+    void aBrokerThatIsBehindChangesNothing() throws Exception {
+        begin();
+        say("one");
+        say("other");
+        place();
+        partitions.all().forEach(work -> work.underWay(10));
+        say("one");
+        say("other");
+
+        assertThat(toRead()).isEqualTo(11);
+    }
+
+    /// The copy of a topic has the same offsets but another id.
+    @Test
+    void aTopicOfAnotherClusterGoesOnWhereThisOneWas() throws Exception {
+        begin();
+        place();
+        say("one");
+        say("mirror", "copy");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+
+    @Test
+    void aRecreationDetectedByTheEndOffsetDoesNotRewindTwice() throws Exception {
+        placement = placement(true);
+        topics = new RecreatedTopics(client, partitions, placement, 0);
+        begin();
+        say("one");
+        client.range = new Range(0, 50);
+        place();
+        partitions.all().forEach(work -> work.underWay(0));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(1);
+    }
+
+    @Test
+    void aRecreationDetectedDuringAMetadataLookupDoesNotRewindTwice() throws Exception {
+        placement = placement(true);
+        topics = new RecreatedTopics(client, partitions, placement, 0);
+        begin();
+        say("one");
+        for (String id : List.of("one", "other")) { // The first broker has outdated metadata.
+            client.ids.put(PARTITION.topic(), new TopicId("cluster", id));
+            now += 10_000_000_000L;
+            topics.look(now);
+            if (id.equals("one")) {
+                client.range = new Range(0, 50);
+                place();
+                partitions.all().forEach(work -> work.underWay(0));
+            }
+            topics.look(now);
+        }
+
+        assertThat(toRead()).isEqualTo(1);
+    }
+
+    @Test
+    void aBrokerThatIsBehindDoesNotOutweighTheGroup() throws Exception {
+        begin();
+        client.committed.put(PARTITION, new Progress(100, "").in(new TopicId("cluster", "other")));
+        place();
+        say("one");
+        say("other");
+        say("one");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+
+    /// The topic was created again while the partition moved to another node, or while its node restarted.
+    @Test
+    void theGroupTellsOfWhichTopicItsOffsetIs() throws Exception {
+        begin();
+        client.committed.put(PARTITION, new Progress(100, "").in(new TopicId("cluster", "one")));
+        place();
+        assertThat(toRead()).isEqualTo(100);
+        say("other");
+        assertThat(toRead()).as("a broker may be behind").isEqualTo(100);
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+    }
+
+    /// While another member had the partition, the topic may have been created again and read.
+    @Test
+    void aReassignedPartitionResumesAtTheOtherConsumersOffset() throws Exception {
+        begin();
+        say("one");
+        topics.forget(List.of(PARTITION));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+}

@@ -1,0 +1,18 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.model.Clocks;
+import io.openwit.follower.handoff.flight.FlightResender;
+import java.io.IOException;
+
+/// Sends dead letters to a Flight endpoint, as an operator's redrive does.
+public final class Redrives {
+    private Redrives() {}
+
+    public static Redrive.Result all(HandoffConfig config, BatchLetters letters, Clocks clocks)
+            throws IOException, InterruptedException {
+        try (Resender resender = new FlightResender(config, clocks)) {
+            return Redrive.of(resender, letters, letters.all());
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.openwit.follower.handoff;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Origin;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.Column;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.FixedColumn;
+import io.openwit.wire.columnar.LogColumns;
+import io.openwit.wire.columnar.OneRow;
+import io.openwit.wire.columnar.PointColumns;
+import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.SpanColumns;
+import io.openwit.wire.columnar.Utf8Column;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.ValueVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.dictionary.Dictionary;
+import org.apache.arrow.vector.dictionary.DictionaryEncoder;
+import org.apache.arrow.vector.dictionary.DictionaryProvider;
+
+/// Sealed batches whose rows hold one text each, in a plain column for logs and spans and in a dictionary for metrics.
+public final class TestBatches {
+    private TestBatches() {}
+
+    public static Batch logs(TenantId tenant, String... texts) {
+        return of(Signal.LOGS, tenant, texts);
+    }
+
+    /// A batch with an origin, as gateways send it.
+    ///
+    /// @param number of the batch at its gateway
+    public static Batch named(long number, TenantId tenant, String... texts) {
+        return of(Signal.LOGS, List.of(SourceRange.ofOrigin(origin(number))), tenant, texts);
+    }
+
+    /// The name in the origin of a [#named] batch.
+    public static BatchId origin(long number) {
+        return new BatchId(Origin.GATEWAY, 0x12ab34cd, 77, number);
+    }
+
+    /// Rows with equal texts are duplicates.
+    public static Batch of(Signal signal, TenantId tenant, String... texts) {
+        return of(signal, List.of(), tenant, texts);
+    }
+
+    /// Log records of one service.
+    public static Batch ofService(String service, String... texts) {
+        return of(Signal.LOGS, List.of(), TenantId.DEFAULT, Optional.of(service), texts);
+    }
+
+    private static Batch of(Signal signal, List<SourceRange> sources, TenantId tenant, String... texts) {
+        return of(signal, sources, tenant, Optional.empty(), texts);
+    }
+
+    private static Batch of(
+            Signal signal, List<SourceRange> sources, TenantId tenant, Optional<String> service, String... texts) {
+        Columns columns = Columns.of(signal);
+        columns.reset(tenant);
+        columns.beginPart();
+        for (String text : texts) {
+            byte[] bytes = Arrays.copyOf(text.getBytes(UTF_8), text.length() + 8);
+            Column holder =
+                    switch (columns) {
+                        case LogColumns logs -> logs.body;
+                        case SpanColumns spans -> spans.traceState;
+                        case PointColumns points -> points.description;
+                    };
+            fillOthers(columns, holder);
+            DictColumn names = columns.envelope().serviceName;
+            fillOthers(columns.envelope(), service.isPresent() ? names : holder);
+            service.ifPresent(
+                    name -> names.append(Arrays.copyOf(name.getBytes(UTF_8), name.length() + 8), 0, name.length()));
+            if (holder instanceof DictColumn dictionary) {
+                dictionary.append(bytes, 0, text.length());
+            } else {
+                ((Utf8Column) holder).append(bytes, 0, text.length());
+            }
+            OneRow.end(columns, text.hashCode(), signal.code(), true, 1_000 + text.length(), 10, 0);
+        }
+        columns.endPart();
+        return columns.seal(new Sealer(), sources);
+    }
+
+    private static void fillOthers(Object owner, Column holder) {
+        try {
+            for (Field field : owner.getClass().getFields()) {
+                Object member = field.get(owner);
+                if (member instanceof FixedColumn ids) {
+                    ids.append(new byte[16], 0);
+                } else if (owner instanceof PointColumns points && points.type.equals(member)) {
+                    points.type.append(Arrays.copyOf("gauge".getBytes(UTF_8), 16), 0, 5);
+                } else if (member instanceof Column column && column != holder) {
+                    column.appendNull();
+                } else if (member != null && !(member instanceof Column) && hasList(member)) {
+                    ((Column) member.getClass().getField("list").get(member)).appendNull();
+                }
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static boolean hasList(Object member) {
+        return Arrays.stream(member.getClass().getFields()).anyMatch(field -> field.getName().equals("list"));
+    }
+
+    /// The texts of a batch that has been opened.
+    public static List<String> texts(VectorSchemaRoot root, DictionaryProvider dictionaries) {
+        List<String> texts = new ArrayList<>();
+        FieldVector holder = root.getVector("body") != null
+                ? root.getVector("body")
+                : root.getVector("trace_state") != null ? root.getVector("trace_state") : root.getVector("description");
+        if (holder.getField().getDictionary() == null) {
+            addAll(holder, root.getRowCount(), texts);
+        } else {
+            Dictionary dictionary = dictionaries.lookup(holder.getField().getDictionary().getId());
+            try (ValueVector decoded = DictionaryEncoder.decode(holder, dictionary)) {
+                addAll(decoded, root.getRowCount(), texts);
+            }
+        }
+        return texts;
+    }
+
+    private static void addAll(ValueVector vector, int rows, List<String> texts) {
+        for (int row = 0; row < rows; row++) {
+            texts.add(String.valueOf(vector.getObject(row)));
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.openwit.follower.handoff.flight;
+
+import io.grpc.ManagedChannel;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffWire;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.wal.Follower;
+import io.openwit.wal.Wal;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/// A handoff without a thread, over any channel that a test gives it.
+public final class SteppedHandoff implements AutoCloseable {
+    private static final int MAX_IN_FLIGHT_BYTES = 64 << 10;
+
+    private final Follower follower;
+    private final Handoff handoff;
+
+    /// @param answerTimeout as in [HandoffConfig]
+    /// @param to one of the endpoints of `destinations`
+    public static SteppedHandoff open(
+            ManagedChannel channel,
+            Duration answerTimeout,
+            Wal wal,
+            BatchDestinations destinations,
+            Destination to,
+            NodeId node,
+            BatchLetters letters,
+            Clocks clocks,
+            RandomGenerator random,
+            Telemetry telemetry)
+            throws IOException {
+        HandoffConfig config = new HandoffConfig(
+                to.endpoint(),
+                Optional.empty(),
+                HandoffConfig.Acknowledge.PER_BATCH,
+                HandoffConfig.DEFAULT_STREAM_BATCHES,
+                MAX_IN_FLIGHT_BYTES,
+                answerTimeout);
+        Follower follower = wal.follower(to.follower(), true);
+        Recipient storage = new Recipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
+        Backlog<FlightDelivery> backlog = new Backlog<>(follower, storage, config.maxBatches(), letters, Runnable::run);
+        HandoffWire wire = new FlightWire(
+                config, new FlightConnection(config, channel), backlog, node, wal.epoch(), clocks, random, telemetry);
+        Handoff handoff = new Handoff(backlog, wire, Optional.empty(), clocks, random, telemetry);
+        return new SteppedHandoff(follower, handoff);
+    }
+
+    private SteppedHandoff(Follower follower, Handoff handoff) {
+        this.follower = follower;
+        this.handoff = handoff;
+    }
+
+    public boolean step() {
+        return handoff.step();
+    }
+
+    public long storedBytes() {
+        return handoff.storedBytes();
+    }
+
+    public long sentBytes() {
+        return handoff.sentBytes();
+    }
+
+    /// How many bytes of the WAL storage has not answered.
+    public long lagBytes() {
+        return follower.lagBytes();
+    }
+
+    @Override
+    public void close() throws IOException {
+        handoff.close();
+    }
+}

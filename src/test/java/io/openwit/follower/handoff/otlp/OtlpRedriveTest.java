@@ -1,0 +1,191 @@
+package io.openwit.follower.handoff.otlp;
+
+import static io.openwit.follower.handoff.otlp.SteppedOutput.INVALID;
+import static io.openwit.follower.handoff.otlp.SteppedOutput.TAKEN;
+import static io.openwit.follower.handoff.otlp.SteppedOutput.THROTTLED;
+import static io.openwit.follower.handoff.otlp.SteppedOutput.UNANSWERED;
+import static io.openwit.follower.handoff.otlp.SteppedOutput.UNAVAILABLE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.api.LetterPrinter;
+import io.openwit.admin.api.LetterRoute;
+import io.openwit.admin.api.RefusedBatches;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.select.Selection;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sends the dead letters of an OTLP output again.
+class OtlpRedriveTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    @TempDir
+    Path data;
+
+    private final List<String> taken = new ArrayList<>();
+    private SteppedOutput output;
+
+    @BeforeEach
+    void refuseABatch() throws IOException {
+        output = new SteppedOutput(data).start();
+        output.append("a", "b", "c", "d");
+        output.drain(_ -> INVALID);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        output.close();
+    }
+
+    @Test
+    void aLetterShrinksToTheRowsThatAreRefusedAgain() throws Exception {
+        List<BatchLetter> chosen = output.letters.all();
+
+        assertThat(redrive(chosen, rows -> rows.contains("c") ? INVALID : TAKEN).refused()).hasSize(1);
+        assertThat(output.refused()).containsExactly("c");
+        assertThat(redrive(chosen, _ -> TAKEN).stored()).hasSize(1);
+
+        assertThat(taken).containsExactlyInAnyOrder("a", "b", "c", "d");
+        assertThat(output.letters.all()).isEmpty();
+        assertThat(output.counted("sent")).isEqualTo(4);
+    }
+
+    @Test
+    void aBackendThatFailsHalfWayEndsTheRedriveAndLeavesTheRest() throws Exception {
+        assertThatThrownBy(() -> redrive(
+                output.letters.all(), rows -> rows.size() == 4 ? INVALID : rows.contains("a") ? TAKEN : UNAVAILABLE))
+                .hasMessageContaining("takes nothing: 503 busy");
+
+        assertThat(taken).containsExactly("a", "b");
+        assertThat(output.refused()).containsExactly("c", "d");
+    }
+
+    @Test
+    void aBackendThatAlwaysAsksForAPauseEndsTheRedrive() throws Exception {
+        Reply throttled = new Reply.Failed("429 slow down", Optional.of(Duration.ofSeconds(10)), false);
+
+        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> throttled)).hasMessageContaining("429");
+
+        assertThat(output.refused()).hasSize(4);
+    }
+
+    @Test
+    void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
+        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new Reply.Invalid("400 bad key")))
+                .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
+
+        assertThat(output.refused()).hasSize(4);
+    }
+
+    @Test
+    void throttledRequestsAreHalvedDownToOneRow() throws Exception {
+        output.append(IntStream.range(0, 100).mapToObj(i -> "r" + i).toArray(String[]::new));
+        output.drain(_ -> INVALID);
+
+        redrive(output.letters.all(), rows -> rows.size() > 1 ? THROTTLED : TAKEN);
+
+        assertThat(taken).hasSize(104).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aRequestLeavesOnlyWhenTheOneBeforeItIsAnswered() throws Exception {
+        redrive(output.letters.all(), rows -> rows.size() == 4 || rows.equals(List.of("a", "b")) ? INVALID : TAKEN);
+
+        assertThat(taken).containsExactly("a", "b", "c", "d");
+    }
+
+    @Test
+    void aPartialSuccessThatRejectsEveryRowLeavesTheLetter() throws Exception {
+        assertThat(redrive(output.letters.all(), rows -> new Reply.Taken(rows.size(), "too old")).refused())
+                .singleElement().asString().contains("too old");
+
+        assertThat(output.refused()).hasSize(4);
+    }
+
+    @Test
+    void rowsThatGotNoAnswerCountAsResent() throws Exception {
+        Iterator<Reply> replies = List.of(UNANSWERED, UNAVAILABLE, TAKEN).iterator();
+
+        redrive(output.letters.all(), _ -> replies.next());
+
+        assertThat(output.resent()).isEqualTo(4);
+    }
+
+    @Test
+    void aTenantReachesOnlyItsOwnLettersOfAnOutput() throws Exception {
+        RefusedBatches kind = new RefusedBatches(
+                Optional.of("out"), output.letters, new LetterRoute.Closed("closed"), new LetterPrinter(),
+                output.clocks);
+        Viewer owner = new Viewer(Optional.of(TenantId.DEFAULT));
+        Viewer other = new Viewer(Optional.of(new TenantId("other")));
+        String id = output.letters.all().getFirst().batch().toString();
+
+        assertThat(kind.newest(owner, 10)).singleElement().isInstanceOfSatisfying(
+                Map.class, fields -> assertThat(fields.get("output")).isEqualTo("out"));
+        assertThat(List.of(id, id + "@out")).allMatch(name -> kind.has(name, owner) && !kind.has(name, other));
+        assertThat(kind.has(id + "@another", owner)).isFalse();
+        assertThat(kind.newest(other, 10)).isEmpty();
+        assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
+    }
+
+    private Redrive.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend) throws Exception {
+        OtlpClient client = new OtlpClient() {
+            @Override
+            public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+                List<String> rows = SteppedOutput.rowsOf(request.duplicate());
+                Reply reply = backend.apply(rows);
+                if (reply.equals(TAKEN)) {
+                    taken.addAll(rows);
+                }
+                onReply.accept(reply);
+            }
+
+            @Override
+            public void close() {}
+        };
+        // Each look at this clock takes a fifth of a second, so that the pauses of the resender pass.
+        Clocks hurried = new Clocks() {
+            private long nanos;
+
+            @Override
+            public long monotonicNanos() {
+                nanos += 200_000_000L;
+                return nanos;
+            }
+
+            @Override
+            public long wallNanos() {
+                return nanos;
+            }
+        };
+        OtlpEndpoint endpoint = OtlpEndpoint.at(URI.create("http://127.0.0.1:1"));
+        try (OtlpResender resender =
+                new OtlpResender(endpoint, client, Selection.ALL, PATIENCE, hurried, new SplittableRandom(1))) {
+            resender.countingFor(new Recipient.Output("out", "", Selection.ALL, output.telemetry.metrics()));
+            return Redrive.of(resender, output.letters, chosen);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.openwit.follower.handoff.otlp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.FollowedWal;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffWire;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.Skipping;
+import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.wal.Follower;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// An OTLP output over a real WAL, without threads or network. The test answers each request itself.
+///
+/// A row is a text in angle brackets, so that it can be found in the bytes of a request of any signal.
+final class SteppedOutput implements AutoCloseable {
+    static final Reply TAKEN = new Reply.Taken(0, "");
+    static final Reply INVALID = new Reply.Invalid("400 bad row");
+    static final Reply UNAVAILABLE = new Reply.Failed("503 busy", Optional.empty(), false);
+    static final Reply UNANSWERED = new Reply.Failed("no answer", Optional.empty(), true);
+    static final Reply THROTTLED = new Reply.Failed("429 slow down", Optional.empty(), false, true);
+
+    private static final String NAME = "out";
+    private static final Pattern ROW = Pattern.compile("<(\\w+)>");
+
+    final TestClocks clocks = new TestClocks(1_000_000_000L);
+    final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    final FollowedWal wal;
+    final Path progress;
+
+    /// The requests without a reply, the oldest first.
+    final List<Call> open = new ArrayList<>();
+
+    /// The rows of the requests that were answered with [Reply.Taken].
+    final List<String> taken = new ArrayList<>();
+
+    final List<List<WalRange>> gaps = new ArrayList<>();
+
+    /// A request without rows gets this reply at once.
+    Supplier<Reply> toEmptyRequest = () -> TAKEN;
+
+    Map<String, String> headers = Map.of();
+    int maxRequestBytes = OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES;
+    long maxInFlightBytes = OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES;
+    int maxBatches = Handoff.MAX_WINDOW;
+    long maxLetterBytes = 1 << 30;
+    Selection selection = Selection.ALL;
+    OptionalLong maxLagBytes = OptionalLong.empty();
+
+    int requests;
+    BatchLetters letters;
+    Follower follower;
+    Handoff handoff;
+
+    private final Path data;
+
+    record Call(Signal signal, TenantId tenant, List<String> rows, int bytes, Consumer<Reply> onReply) {}
+
+    SteppedOutput(Path data) throws IOException {
+        this.data = data;
+        wal = new FollowedWal(data, clocks);
+        progress = data.resolve("progress.txt");
+    }
+
+    /// Starts the output. A second call is a start after a kill.
+    SteppedOutput start() throws IOException {
+        open.clear();
+        OtlpEndpoint endpoint = new OtlpEndpoint(
+                URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
+                Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT);
+        follower = wal.follower("output:" + NAME, true);
+        letters = new BatchLetters(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
+        Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
+        Backlog<OtlpDelivery> backlog = new Backlog<>(follower, recipient, maxBatches, letters, Runnable::run);
+        backlog.keepDamageIn(gaps::add);
+        RandomGenerator random = new SplittableRandom(1);
+        HandoffWire wire = new OtlpWire(
+                endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress), clocks, random, telemetry);
+        Optional<Skipping> skipping = maxLagBytes.stream()
+                .mapToObj(max -> new Skipping(backlog, max, gaps::add, clocks, telemetry.alarms()))
+                .findFirst();
+        handoff = new Handoff(backlog, wire, skipping, clocks, random, telemetry);
+        return this;
+    }
+
+    BatchId append(String... rows) throws IOException {
+        return append(Signal.LOGS, TenantId.DEFAULT, rows);
+    }
+
+    /// @param rows each a word, and any padding after a space
+    BatchId append(Signal signal, TenantId tenant, String... rows) throws IOException {
+        return wal.append(TestBatches.of(signal, tenant, marked(rows)));
+    }
+
+    static String[] marked(String... rows) {
+        return Stream.of(rows).map(row -> row.replaceFirst("\\w+", "<$0>")).toArray(String[]::new);
+    }
+
+    /// Lets time pass, and the output do what is due.
+    void pass(long millis) {
+        clocks.advanceMillis(millis);
+        handoff.step();
+        for (int i = 0; i < 100 && handoff.step(); i++) {
+            // Each step is bounded.
+        }
+    }
+
+    void reply(Call call, Reply reply) {
+        open.remove(call);
+        if (reply instanceof Reply.Taken) {
+            taken.addAll(call.rows);
+        }
+        call.onReply.accept(reply);
+    }
+
+    /// Answers each request at once, until the output sends nothing more without a pause.
+    void answerAll(Function<Call, Reply> backend) {
+        for (pass(1); !open.isEmpty(); pass(1)) {
+            reply(open.getFirst(), backend.apply(open.getFirst()));
+        }
+    }
+
+    /// Answers each request, and lets the pauses pass, until the output has passed the whole WAL.
+    void drain(Function<Call, Reply> backend) {
+        for (int i = 0; i < 1_000 && handoff.storedBytes() < wal.endBytes(); i++) {
+            answerAll(backend);
+            pass(1_000);
+        }
+        assertThat(handoff.storedBytes()).isGreaterThanOrEqualTo(wal.endBytes());
+    }
+
+    /// The rows of all dead letters.
+    List<String> refused() throws IOException, MalformedBatchException {
+        List<String> rows = new ArrayList<>();
+        try (RequestWriter writer = new RequestWriter()) {
+            for (BatchLetter letter : letters.all()) {
+                BitSet all = new BitSet();
+                all.set(0, letter.rows());
+                writer.begin();
+                writer.append(writer.open(letter.signal(), Redrive.messages(letters.rows(letter))), all, 1 << 27);
+                rows.addAll(rowsOf(writer.request()));
+            }
+        }
+        return rows;
+    }
+
+    long counted(String result) {
+        return Stream.of(Signal.values())
+                .mapToLong(of -> telemetry.metrics().outputRows.labelValues(NAME, of.label(), result).getLongValue())
+                .sum();
+    }
+
+    long resent() {
+        return telemetry.metrics().outputResentRows.labelValues(NAME).getLongValue();
+    }
+
+    Map<String, String> alarms() {
+        return telemetry.alarms().standing();
+    }
+
+    static List<String> rowsOf(ByteBuffer request) {
+        return ROW.matcher(StandardCharsets.ISO_8859_1.decode(request)).results().map(row -> row.group(1)).toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        List.copyOf(open).forEach(call -> reply(call, UNANSWERED));
+        handoff.close();
+        wal.close();
+    }
+
+    private final class Client implements OtlpClient {
+        @Override
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+            requests++;
+            if (request.equals(SetUpCheck.emptyRequest())) {
+                onReply.accept(toEmptyRequest.get());
+                return;
+            }
+            open.add(new Call(signal, tenant, rowsOf(request.duplicate()), request.remaining(), onReply));
+        }
+
+        @Override
+        public void close() {}
+    }
+}

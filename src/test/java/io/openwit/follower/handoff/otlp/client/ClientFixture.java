@@ -1,0 +1,114 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.otlp.FakeBackend;
+import io.openwit.follower.handoff.otlp.OtlpClient;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.handoff.otlp.Reply;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// A client whose settings a test changes before its first request.
+final class ClientFixture implements AutoCloseable {
+
+    static final TenantId TENANT = new TenantId("shop");
+
+    final TestClocks clocks = new TestClocks(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli() * 1_000_000);
+    final Map<String, String> headers = new HashMap<>();
+    URI url;
+    Encoding compression = Encoding.NONE;
+    Optional<Path> tokenFile = Optional.empty();
+    Optional<ClientTls> tls = Optional.empty();
+    Duration timeout = Duration.ofMinutes(1);
+
+    private final Protocol protocol;
+    private final AtomicInteger repeatedReplies = new AtomicInteger();
+    private OtlpClient client;
+
+    ClientFixture(Protocol protocol, URI url) {
+        this.protocol = protocol;
+        this.url = url;
+    }
+
+    ClientFixture(FakeBackend backend) {
+        this(backend.endpoint().protocol(), backend.url());
+    }
+
+    static byte[] logs(String body) {
+        ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
+        request.addResourceLogsBuilder().addScopeLogsBuilder().addLogRecordsBuilder().getBodyBuilder()
+                .setStringValue(body);
+        return request.build().toByteArray();
+    }
+
+    /// Sends from the middle of an array, and overwrites the array when the client returns.
+    CompletableFuture<Reply> start(Signal signal, byte[] request) {
+        if (client == null) {
+            client = OtlpClients.to(
+                    new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout),
+                    tls, clocks);
+        }
+        byte[] lent = new byte[request.length + 8];
+        System.arraycopy(request, 0, lent, 5, request.length);
+        CompletableFuture<Reply> result = new CompletableFuture<>();
+        client.send(signal, TENANT, ByteBuffer.wrap(lent, 2, request.length + 3).slice().position(3), reply -> {
+            if (!result.complete(reply)) {
+                repeatedReplies.incrementAndGet();
+            }
+        });
+        Arrays.fill(lent, (byte) -1);
+        return result.orTimeout(2, TimeUnit.MINUTES);
+    }
+
+    CompletableFuture<Reply> start(String body) {
+        return start(Signal.LOGS, logs(body));
+    }
+
+    Reply send(String body) {
+        return start(body).join();
+    }
+
+    Reply send() {
+        return send("a row");
+    }
+
+    /// Sends a request that must fail.
+    Reply.Failed failure() {
+        return failed(send());
+    }
+
+    static Reply.Failed failed(Reply reply) {
+        assertThat(reply).isInstanceOf(Reply.Failed.class);
+        return (Reply.Failed) reply;
+    }
+
+    void closeClient() {
+        if (client != null) {
+            client.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        closeClient();
+        assertThat(repeatedReplies).hasValue(0);
+    }
+}

@@ -1,0 +1,200 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import static io.openwit.follower.handoff.otlp.client.ClientFixture.failed;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceResponse;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.Reply;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The words are those of real backends.
+class RepliesTest {
+
+    private final Replies replies =
+            new Replies(OtlpEndpoint.at(URI.create("http://127.0.0.1")), new HiddenValues(List.of()));
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            400 | out of order sample                                                          | invalid
+            422 | {"message": "no name"}                                                       | invalid
+            400 | Max entry size '256' bytes exceeded for stream '{a="b"}'                     | invalid
+            400 | stream {error="unsupported compression"} has too many labels                 | invalid
+            400 | label "request body too large" isn't valid                                   | invalid
+            400 | http: request body too large                                                 | too large
+            400 | {"error": {"reason": "Request Entity Too Large"}}                            | too large
+            400 | cannot read OpenTelemetry protocol data: too big data size exceeding -x=1    | too large
+            400 | cannot decompress data: decompressed size exceeds configured limit           | too large
+            400 | cannot decompress data: decompressed source size: 9 exceeds limit: 4         | too large
+            413 | <html><title>413 Request Entity Too Large</title></html>                     | too large
+            429 | rpc error: desc = grpc: received message after decompression larger than max | too large
+            400 | unexpected EOF                                                               | invalid
+            400 | Client sent an HTTP request to an HTTPS server.                              | https://
+            400 | <html><title>400 The plain HTTP request was sent to HTTPS port</title>       | https://
+            400 | <html><title>400 Request Header Or Cookie Too Large</title>                  | headers
+            400 | 400 Bad Request: malformed Host header                                       | headers
+            400 | cannot parse common params from request: cannot parse "AccountID"            | headers
+            400 | unsupported Content-Encoding: zstd                                           | compression
+            400 | unsupported compression: zstd. Only "gzip" or no compression supported       | compression
+            400 | unsupported path requested: "/v1/logs"                                       | path
+            200 | <!DOCTYPE html><html><title>Grafana</title>                                  | path
+            302 |                                                                              | redirects
+            403 | no                                                                           | token_file
+            415 | no                                                                           | compression
+            429 | ingestion rate limit exceeded                                                | smaller
+            403 | <html><title>Blocked</title>                                                 | smaller
+            400 | stream '{a="b"}' includes structured metadata, but this feature is disallowed| settings
+            201 |                                                                              | unanswered
+            206 |                                                                              | protocol
+            260 | ingestion blocked for user 'shop'                                            | protocol
+            500 | no                                                                           | backend
+            500 | invalid temporality and type combination for metric "d"                      | invalid
+            500 | label name is empty                                                          | invalid
+            500 | normalization for metric "-" resulted in empty name                          | invalid
+            500 | cannot convert exponential to native histogram. Scale must be >= -4, was -8  | invalid
+            500 | 1 observations found in buckets, but the Count field is 5                    | invalid
+            500 | unsupported exemplar value type: Empty                                       | invalid
+            500 | too old sample                                                               | invalid
+            500 | write to WAL: log samples: no space left on device                           | backend
+            503 | too old sample                                                               | backend
+            502 | no                                                                           | unanswered
+            """)
+    void answerOfHttpIsReadByStatusAndWords(int status, String body, String meaning) {
+        assertThat(meaningOf(http(status, "", ByteString.copyFromUtf8(body == null ? "" : body)))).contains(meaning);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            INVALID_ARGUMENT   | no name                                                    | invalid
+            RESOURCE_EXHAUSTED | grpc: received message larger than max (5 vs. 4)           | too large
+            RESOURCE_EXHAUSTED | Decompressed gRPC message exceeds maximum size 4           | too large
+            RESOURCE_EXHAUSTED | SERVER: Received message larger than max (5 vs. 4)         | too large
+            RESOURCE_EXHAUSTED | the message is larger than 1024 bytes                      | too large
+            OUT_OF_RANGE       | Error, decoded message length too large: found 5 bytes     | too large
+            RESOURCE_EXHAUSTED | RATE_LIMITED: ingestion rate limit exceeded                | smaller
+            UNIMPLEMENTED      | grpc: Decompressor is not installed for grpc-encoding "x"  | compression
+            PERMISSION_DENIED  | no                                                         | token_file
+            INTERNAL           | no                                                         | backend
+            CANCELLED          | context canceled                                           | unanswered
+            """)
+    void statusOfGrpcIsReadByCodeAndWords(Status.Code code, String words, String meaning) {
+        Reply reply = replies.ofGrpc(code.toStatus().withDescription(words), new AnswerBody("", ByteString.EMPTY));
+
+        assertThat(meaningOf(reply)).contains(meaning);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            text/html        |                                                                        | 0 |
+            application/json | {"partialSuccess": null, "error": null, "id": [1]}                     | 0 |
+            application/json | {"partialSuccess": {}}                                                 | 0 |
+            application/json | {"partialSuccess": {"rejectedSpans": "3", "errorMessage": "old"}}      | 3 | old
+            text/plain       | {"partial_success": {"rejected_data_points": 4, "error_message": null}}| 4 |
+            """)
+    void successIsEmptyOrAnExportResponse(String type, String body, long rejected, String message) {
+        assertThat(http(200, type, ByteString.copyFromUtf8(body == null ? "" : body)))
+                .isEqualTo(new Reply.Taken(rejected, message == null ? "" : message));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {" \r\n", "\n{ }\n", "\n\0"})
+    void whiteSpaceAndEmptyMessagesTakeAllRows(String body) {
+        assertThat(http(200, "", ByteString.copyFromUtf8(body))).isEqualTo(new Reply.Taken(0, ""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "OK", "hi", "null", "[]", "{} {}", "{\"success\":false,\"error\":\"invalid api key\"}", "{\"status\":\"ok\"}",
+        "{\"checks\":[]}", "{\"partialSuccess\":{},\"error\":{\"code\":7}}", "{\"partialSuccess\":{\"dropped\":7}}",
+        "{\"partialSuccess\":{\"rejectedSpans\":-1}}", "{\"partialSuccess\":{\"rejectedSpans\":1",
+        "{\"partialSuccess\":7}",
+    })
+    void anyOtherTextKeepsTheRowsAndIsQuoted(String body) {
+        ByteString bytes = ByteString.copyFromUtf8(body);
+
+        assertThat(List.of(http(200, "", bytes), replies.ofGrpc(Status.OK, new AnswerBody("", bytes))))
+                .allSatisfy(reply -> assertThat(failed(reply).why()).contains("without an OTLP answer: " + body));
+    }
+
+    @Test
+    void protobufThatIsNoWholeExportResponseKeepsTheRows() {
+        ByteString status = com.google.rpc.Status.newBuilder().setCode(3).setMessage("blocked").build().toByteString();
+        ExportLogsServiceResponse.Builder response = ExportLogsServiceResponse.newBuilder();
+        response.getPartialSuccessBuilder().setRejectedLogRecords(7).setErrorMessage("old");
+        ByteString whole = response.build().toByteString();
+
+        assertThat(failed(http(200, "", status)).why()).contains("blocked");
+        assertThat(failed(http(260, "", status)).why()).contains("HTTP 260: blocked");
+        failed(http(200, "", whole.substring(0, whole.size() - 1)));
+        failed(http(200, "", ByteString.copyFromUtf8("\n\2hi")));
+        assertThat(http(200, "", whole.concat(ByteString.copyFromUtf8("hi")))).isEqualTo(new Reply.Taken(7, "old"));
+    }
+
+    @Test
+    void forbiddingPageNamesAFirewallAndTheWayPastIt() {
+        Reply reply = http(403, "text/html", ByteString.copyFromUtf8("<html><title>Blocked</title>"));
+
+        assertThat(failed(reply).why()).contains("Blocked", "firewall", "deadletter set-aside");
+    }
+
+    @Test
+    void lengthOfAPartialSuccessIsNotTakenForJsonOrHtml() {
+        for (int chars = 1; chars < 200; chars++) {
+            ExportLogsServiceResponse.Builder response = ExportLogsServiceResponse.newBuilder();
+            response.getPartialSuccessBuilder().setRejectedLogRecords(7).setErrorMessage("x".repeat(chars));
+
+            assertThat(http(200, "", response.build().toByteString())).isEqualTo(new Reply.Taken(7, "x".repeat(chars)));
+        }
+    }
+
+    @Test
+    void anyBytesGiveOneShortLine() {
+        Random random = new Random(1);
+        byte[] likely = "\b\n\022\032\001\002\177{}\":<a".getBytes(UTF_8);
+        for (int i = 0; i < 2_000; i++) {
+            byte[] body = new byte[random.nextInt(400)];
+            for (int at = 0; at < body.length; at++) {
+                body[at] = random.nextInt(4) == 0 ? (byte) random.nextInt() : likely[random.nextInt(likely.length)];
+            }
+
+            Reply reply = http(i % 2 == 0 ? 200 : 503, "", ByteString.copyFrom(body));
+
+            assertThat(reply.toString()).doesNotContainPattern("\\p{Cntrl}").hasSizeLessThan(400);
+        }
+    }
+
+    @Test
+    void unknownHostNamesWhatToCheck() {
+        Reply reply = replies.broken("", new RuntimeException(new UnknownHostException("tempo")), false);
+
+        assertThat(reply)
+                .isEqualTo(new Reply.Failed("unknown host: tempo; check endpoint and DNS", Optional.empty(), false));
+    }
+
+    private Reply http(int status, String type, ByteString body) {
+        return replies.ofHttp(status, Optional.empty(), new AnswerBody(type, body));
+    }
+
+    /// The kind of the reply, or for a failure its advice.
+    private static String meaningOf(Reply reply) {
+        return switch (reply) {
+            case Reply.Taken _ -> "taken";
+            case Reply.Invalid _ -> "invalid";
+            case Reply.TooLarge _ -> "too large";
+            case Reply.Failed failed when failed.isThrottled() -> "smaller";
+            case Reply.Failed failed ->
+                failed.isUnanswered() ? "unanswered" : failed.why().substring(failed.why().lastIndexOf(';'));
+        };
+    }
+}

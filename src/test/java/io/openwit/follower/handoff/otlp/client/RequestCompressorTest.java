@@ -1,0 +1,36 @@
+package io.openwit.follower.handoff.otlp.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.luben.zstd.ZstdInputStream;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Random;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RequestCompressorTest {
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 5_000, 300_000})
+    void randomBytesFitAlthoughTheyGrow(int length) throws IOException {
+        byte[] content = new byte[length];
+        new Random(length).nextBytes(content);
+
+        try (RequestCompressor gzip = new RequestCompressor(Encoding.GZIP, 10_000);
+                RequestCompressor zstd = new RequestCompressor(Encoding.ZSTD, 10_000)) {
+            assertThat(new GZIPInputStream(stream(gzip.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
+            assertThat(new ZstdInputStream(stream(zstd.compress(ByteBuffer.wrap(content))))).hasBinaryContent(content);
+        }
+        assertThat(new GZIPInputStream(stream(RequestCompressor.gzipByJdk(content, 0, length))))
+                .hasBinaryContent(content);
+    }
+
+    private static InputStream stream(ByteBuffer bytes) {
+        return new ByteArrayInputStream(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+    }
+}

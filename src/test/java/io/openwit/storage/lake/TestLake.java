@@ -1,0 +1,111 @@
+package io.openwit.storage.lake;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.objects.BucketConfig;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStores;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.SharedS3;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.SharedPostgres;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.config.StorageConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.iceberg.DataFile;
+
+/// An empty lake with a database of its own in the shared Postgres. Its storage nodes run in this JVM, and the test
+/// takes their steps.
+public final class TestLake implements AutoCloseable {
+    public final LakeConfig config;
+    public final String postgres = SharedPostgres.newMigratedDatabase();
+    public final MetadataDatabase database;
+
+    /// What the test itself reads and commits with.
+    public final Lake lake;
+
+    public final Committer committer;
+
+    private final BucketConfig buckets;
+
+    public static TestLake inDirectory(Path warehouse) throws MetastoreConfigException {
+        return new TestLake(LakeConfig.of(ObjectUrl.of(warehouse)), noBuckets(warehouse));
+    }
+
+    /// A store for `file:` URLs.
+    static ObjectStore directories(Path dir) {
+        return new ObjectStores(noBuckets(dir), new Metrics());
+    }
+
+    private static BucketConfig noBuckets(Path dir) {
+        return new BucketConfig(
+                Optional.of(URI.create("http://127.0.0.1:1")), Optional.of(SharedS3.REGION), true,
+                Optional.of(dir.resolve("no-keys")));
+    }
+
+    public static TestLake inBucket() throws IOException, InterruptedException, MetastoreConfigException {
+        return new TestLake(LakeConfig.of(SharedS3.get().newDirectory()), SharedS3.get().config());
+    }
+
+    public TestLake(LakeConfig config, BucketConfig buckets) throws MetastoreConfigException {
+        this.config = config;
+        this.buckets = buckets;
+        database = new MetadataDatabase(postgres, 8);
+        Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
+        lake = open("test", telemetry);
+        committer = new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), telemetry);
+    }
+
+    public Lake open(String node, Telemetry telemetry) {
+        return Lake.open(
+                new NodeId(node), config, new ObjectStores(buckets, telemetry.metrics()), database,
+                RunningStorage.CLOCKS);
+    }
+
+    /// Starts a storage whose lander runs. The caller closes it.
+    public RunningStorage storage(String node, StorageConfig storage) throws IOException {
+        return new RunningStorage(
+                new FileDisk(), storage, Optional.of(telemetry -> open(node, telemetry)), Optional.empty(),
+                RunningStorage.CLOCKS);
+    }
+
+    /// Commits all that is published.
+    public void commit() throws IOException {
+        for (Signal signal : Signal.values()) {
+            boolean isBehind = true;
+            while (isBehind) {
+                isBehind = committer.commit(signal);
+            }
+        }
+    }
+
+    /// The rows of a table, by its manifests.
+    public long rows(Signal signal) throws IOException {
+        return files(signal).stream().mapToLong(DataFile::recordCount).sum();
+    }
+
+    public List<DataFile> files(Signal signal) throws IOException {
+        List<DataFile> files = new ArrayList<>();
+        try (var tasks = lake.tables().load(signal).iceberg().newScan().includeColumnStats().planFiles()) {
+            tasks.forEach(task -> files.add(task.file()));
+        }
+        return files;
+    }
+
+    @Override
+    public void close() throws IOException {
+        lake.tables().close();
+        database.close();
+    }
+}

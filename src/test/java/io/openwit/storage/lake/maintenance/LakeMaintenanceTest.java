@@ -1,0 +1,251 @@
+package io.openwit.storage.lake.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+import io.openwit.guards.Effort;
+import io.openwit.storage.SteppedStore;
+import io.openwit.storage.files.Retention;
+import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.logging.Logger;
+import org.apache.iceberg.DataFile;
+import org.apache.iceberg.DataFiles;
+import org.apache.iceberg.Table;
+import org.apache.iceberg.exceptions.CommitFailedException;
+import org.apache.iceberg.expressions.Expressions;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Retention, and the schedule of all tasks.
+@Tag(Effort.SLOW)
+class LakeMaintenanceTest {
+    @TempDir
+    Path dir;
+
+    private KeptLake lake;
+    private Maintainer node;
+
+    @BeforeEach
+    void open() throws Exception {
+        lake = new KeptLake(dir);
+        node = lake.maintainer();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        lake.close();
+    }
+
+    private Set<BatchId> claimed(BatchId... ids) throws IOException {
+        return lake.test.lake.ledger().claimed(List.of(ids));
+    }
+
+    @Test
+    void daysThatAllTenantsHaveDroppedGoWithTheirClaimsOnceTheClockIsTrusted() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of(new TenantId("patient"), 5)));
+        BatchId old = lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        lake.table().newRowDelta().addDeletes(lake.deletesFor(lake.files().getFirst(), true)).commit();
+        BatchId kept = lake.publish("acme", lake.today.minusDays(3));
+        BatchId timeless = lake.publish("acme", LocalDate.EPOCH);
+        lake.commit();
+        node.dropDays();
+        assertThat(lake.files()).hasSize(3);
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+
+        node.dropDays();
+
+        assertThat(lake.bodies()).hasSize(2 * KeptLake.ROWS).doesNotContain("1-0");
+        assertThat(claimed(old, kept, timeless)).containsExactlyInAnyOrder(kept, timeless);
+        assertThat(lake.table().currentSnapshot().summary()).containsEntry("total-delete-files", "0");
+        lake.assertHintIsCurrent();
+        lake.pass(OldSnapshots.KEEP.plusHours(1));
+        node.expire();
+        assertThat(lake.objects(".parquet")).hasSize(2);
+        assertThat(lake.objects("-deletes")).isEmpty();
+    }
+
+    @Test
+    void claimsStayWhileAFileOfTheirDayWaitsInTheLedger() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        BatchId waiting = lake.publish("acme", lake.today.minusDays(6));
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+
+        node.dropDays();
+        assertThat(claimed(waiting)).hasSize(1);
+
+        lake.commit();
+        node.dropDays();
+        assertThat(lake.files()).isEmpty();
+        assertThat(claimed(waiting)).isEmpty();
+    }
+
+    @Test
+    void fileOfAnotherEngineWithAKeptDayStaysAndSoDoTheClaims() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        BatchId old = lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        Table table = lake.table();
+        table.updateSpec().removeField("batch_day").removeField(Expressions.bucket("tenant", 16)).commit();
+        DataFile mixed = DataFiles.builder(table.spec())
+                .withPath(table.location() + "/data/all-days.parquet")
+                .withRecordCount(2).withFileSizeInBytes(1).build();
+        table.newAppend().appendFile(mixed).commit();
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+
+        node.dropDays();
+
+        assertThat(lake.files()).extracting(DataFile::location).containsExactly(mixed.location());
+        assertThat(claimed(old)).hasSize(1);
+    }
+
+    @Test
+    void removalWhoseAnswerIsLostUndoesNoLaterCommit() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        node.once("after commit", () -> {
+            lake.add(1);
+            throw new CommitFailedException("lost");
+        });
+
+        assertThatThrownBy(node::dropDays).isInstanceOf(IOException.class);
+        node.dropDays();
+
+        assertThat(lake.bodies()).containsExactly("2-0", "2-1", "2-2");
+    }
+
+    @Test
+    void noDayIsDroppedWhileTheCatalogIsSetBack() throws IOException {
+        node = lake.maintainer(new RetentionDays(2, Map.of()));
+        BatchId old = lake.publish("acme", lake.today.minusDays(6));
+        lake.commit();
+        lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
+        lake.setCatalogBack();
+
+        assertThatThrownBy(node::dropDays).isInstanceOf(LakeSetBackException.class);
+
+        assertThat(lake.files()).hasSize(1);
+        assertThat(claimed(old)).hasSize(1);
+    }
+
+    private void run(Maintenance maintenance, Duration after) throws IOException {
+        lake.pass(after);
+        node.store.retention.look();
+        SteppedStore.drain(maintenance);
+    }
+
+    /// The warnings of a node without the lease, in its first steps and an hour later.
+    private List<String> noticesOfAStart() throws IOException {
+        List<String> notices = new ArrayList<>();
+        Logger log = Logger.getLogger(RetentionNotice.class.getName());
+        log.setFilter(line -> notices.add(line.getMessage()));
+        try {
+            node.holdsLease.set(false);
+            Maintenance maintenance = node.stepper(false);
+            run(maintenance, Duration.ZERO);
+            lake.pass(Duration.ofHours(1));
+            SteppedStore.drain(maintenance);
+        } finally {
+            log.setFilter(null);
+        }
+        return notices;
+    }
+
+    @Test
+    void startWarnsOnceOfTheKeysThatDropFurtherDaysOfTheTables() throws IOException {
+        lake.publish("acme", lake.today.minusDays(3));
+        lake.publish("acme", LocalDate.EPOCH);
+        lake.commit();
+
+        node = lake.maintainer(new RetentionDays(30, Map.of()));
+        assertThat(noticesOfAStart()).isEmpty();
+
+        node = lake.maintainer(new RetentionDays(2, Map.of(new TenantId("audit"), 0)));
+        assertThat(noticesOfAStart()).singleElement().asString()
+                .contains("storage_node.retention.days is 2 and the tables have rows of " + lake.today.minusDays(3))
+                .doesNotContain("audit");
+
+        node = lake.maintainer(new RetentionDays(0, Map.of(new TenantId("acme"), 2)));
+        assertThat(noticesOfAStart()).singleElement().asString().contains("retention.tenants.acme.days is 2");
+
+        node.store.retention.look();
+        node = node.restarted();
+        assertThat(noticesOfAStart()).as("the day stays in the tables for other tenants").isEmpty();
+    }
+
+    @Test
+    void tasksRunAndGaugesStandOnlyWithTheLease() throws IOException {
+        lake.add(2);
+        Maintenance maintenance = node.stepper(false);
+        node.holdsLease.set(false);
+        run(maintenance, Duration.ofHours(2));
+        assertThat(node.calls).isEmpty();
+
+        node.holdsLease.set(true);
+        run(maintenance, Duration.ZERO);
+        run(maintenance, Duration.ofHours(6));
+        run(maintenance, Duration.ofMinutes(1));
+
+        assertThat(lake.objects(".parquet")).hasSize(1);
+        assertThat(node.metrics.tableFiles.labelValues("logs").get()).isOne();
+        assertThat(node.metrics.tableSnapshots.labelValues("logs").get()).isOne();
+        assertThat(node.metrics.tableBytes.labelValues("logs").get())
+                .isEqualTo((double) Files.size(lake.objects(".parquet").getFirst()));
+        assertThat(node.metrics.maintenanceRuns.labelValues("orphans", "ok").get()).isEqualTo(3);
+        node.holdsLease.set(false);
+        run(maintenance, Duration.ZERO);
+        assertThat(node.metrics.tableFiles.collect().getDataPoints()).isEmpty();
+    }
+
+    @Test
+    void externalMaintenanceLeavesOnlyRetentionToTheNode() throws IOException {
+        node = lake.maintainer(new RetentionDays(5, Map.of()));
+        lake.publish("acme", lake.today.minusDays(9));
+        lake.add(2);
+        Maintenance maintenance = node.stepper(true);
+
+        run(maintenance, Duration.ofHours(8));
+        run(maintenance, Duration.ofHours(8));
+
+        assertThat(lake.files()).hasSize(2);
+        assertThat(lake.objects(".parquet")).hasSize(3);
+        assertThat(node.count("list .*")).isZero();
+    }
+
+    @Test
+    void secondFailureInARowRaisesTheAlarmAndASuccessClearsIt() throws IOException {
+        lake.add(2);
+        Maintenance maintenance = node.stepper(false);
+        for (int failures = 0; failures < 2; failures++) {
+            assertThat(node.alarms()).isEmpty();
+            node.once("before put .*parquet", () -> {
+                throw new IOException("the bucket is away");
+            });
+            run(maintenance, Duration.ofHours(2));
+        }
+        assertThat(node.alarms().get("lake-maintenance-failed")).contains("merge of the table logs", "bucket is away");
+
+        run(maintenance, Duration.ofMinutes(1));
+
+        assertThat(node.alarms()).isEmpty();
+        assertThat(lake.files()).hasSize(1);
+    }
+}

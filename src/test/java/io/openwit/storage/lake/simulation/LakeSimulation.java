@@ -1,0 +1,346 @@
+package io.openwit.storage.lake.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.simulation.SimulatedDisk;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.SteppedStore;
+import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.lake.Committer;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeConfig;
+import io.openwit.storage.lake.LakeTable;
+import io.openwit.storage.lake.LakeTables;
+import io.openwit.storage.lake.VersionHint;
+import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.ledger.QueryLedger;
+import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.parquet.StoredBodies;
+import io.openwit.storage.publish.LakeConversion;
+import io.openwit.storage.receive.Lander;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.apache.iceberg.catalog.TableIdentifier;
+import org.apache.iceberg.exceptions.ValidationException;
+
+/// One run of three storage nodes, two committers without a lease, and another engine. The seed chooses each batch,
+/// step and fault; see [Life].
+///
+/// The ledger is the real one in Postgres, and Iceberg is real. The disks, the objects and the catalog are in memory.
+/// After each step, the table and the published files above its mark must be readable, must have no row twice, and must
+/// have each row that they ever had. At the end the table alone must have each acknowledged row.
+final class LakeSimulation implements Life.Fate {
+    private static final int EVENTS = 50;
+    private static final long DAY = Duration.ofDays(1).toNanos();
+    private static final LakeConfig CONFIG = LakeConfig.of(ObjectUrl.parse("s3://simulated/lake"));
+    private static final TableIdentifier LOGS = TableIdentifier.of(CONFIG.namespace(), Signal.LOGS.label());
+
+    private final Random random;
+    private final Map<String, Integer> counts;
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + 5 * DAY);
+    private final ObjectStore objects = new SimulatedObjects();
+    private final SimulatedCatalog.Pointers pointers = SimulatedCatalog.Pointers.inMemory();
+    private final Ledger ledger;
+    private final QueryLedger queries;
+    private final Lake observer;
+    private final List<Storage> stores = new ArrayList<>();
+    private final List<Actor> actors = new ArrayList<>();
+
+    private final List<Rows> sent = new ArrayList<>();
+    private final Set<String> acknowledged = new HashSet<>();
+    private final Set<String> published = new HashSet<>();
+    private final Map<ObjectUrl, List<String>> bodiesOfFiles = new HashMap<>();
+    private Optional<String> checkedMetadata = Optional.empty();
+    private List<ObjectUrl> committed = List.of();
+    private long mark;
+    private boolean isCalm;
+
+    /// @param database empty
+    /// @param counts receives how often each thing has happened
+    LakeSimulation(long seed, MetadataDatabase database, Map<String, Integer> counts) {
+        this.counts = counts;
+        random = new Random(new SplittableRandom(seed).nextLong());
+        Lake real = Lake.open(new NodeId("real"), CONFIG, objects, database, clocks);
+        ledger = withoutPatience(real.ledger());
+        queries = real.queries();
+        observer = lake("observer", objects, ledger, pointers);
+        for (int i = 1; i <= 3; i++) {
+            stores.add(new Storage("s" + i, new SimulatedDisk(seed + i)));
+        }
+        actors.addAll(stores);
+        actors.addAll(List.of(new Commits("c1"), new Commits("c2"), new Upkeep()));
+    }
+
+    /// A ledger that sometimes prunes at once, because the clock of Postgres is not the simulated one.
+    private Ledger withoutPatience(Ledger real) {
+        Class<?>[] types = {Ledger.class};
+        return (Ledger) Proxy.newProxyInstance(Ledger.class.getClassLoader(), types, (_, method, values) -> {
+            if (method.getName().equals("prune") && strikes(3, "pruned at once")) {
+                values[2] = Duration.ZERO;
+            }
+            try {
+                return method.invoke(real, values);
+            } catch (InvocationTargetException e) {
+                throw new AssertionError("the ledger has refused " + method.getName(), e.getCause());
+            }
+        });
+    }
+
+    private Lake lake(String node, ObjectStore store, Ledger reached, SimulatedCatalog.Pointers server) {
+        SimulatedCatalog catalog = new SimulatedCatalog(server, store);
+        return new Lake(new NodeId(node), CONFIG, store, reached, queries,
+                new LakeTables(CONFIG, () -> new LakeTables.OpenCatalog(catalog, catalog), store, clocks));
+    }
+
+    void run() throws IOException {
+        for (int event = 0; event < EVENTS; event++) {
+            if (random.nextInt(3) == 0) {
+                send();
+            } else {
+                letOthersRun();
+            }
+        }
+        finish();
+    }
+
+    /// Up to three nodes get a batch, with the same id or from two ingest nodes with the same origin.
+    private void send() throws IOException {
+        if (sent.isEmpty() || random.nextInt(4) > 0) {
+            long time = SealedLogs.MIDNIGHT + (random.nextInt(5) == 0 ? 3 : 5) * DAY;
+            sent.add(new Rows(sent.size(), random.nextInt(5) == 0 ? "globex" : "acme", time, 1 + random.nextInt(4)));
+        }
+        Rows rows = random.nextInt(4) > 0 ? sent.getLast() : sent.get(random.nextInt(sent.size()));
+        for (int copies = random.nextInt(3); copies >= 0; copies--) {
+            stores.get(random.nextInt(stores.size())).land(rows, random.nextInt(3) == 0 ? "n2" : "n1");
+        }
+    }
+
+    @Override
+    public boolean strikes(int oneIn, String what) {
+        boolean strikes = !isCalm && random.nextInt(oneIn) == 0;
+        if (strikes) {
+            count(what);
+        }
+        return strikes;
+    }
+
+    /// One process takes a step, unless it is in the middle of one.
+    @Override
+    public void letOthersRun() {
+        Actor actor = actors.get(random.nextInt(actors.size()));
+        if (!actor.isInStep) {
+            actor.run();
+        }
+    }
+
+    @Override
+    public void letRivalsRun() {
+        stores.stream().filter(storage -> !storage.isInStep).forEach(Actor::run);
+    }
+
+    private void finish() throws IOException {
+        isCalm = true;
+        for (Storage storage : stores) {
+            storage.restartIfOver();
+            for (int steps = 0; storage.process.store.catalogue.pendingRows() > 0; steps++) {
+                assertThat(steps).as("steps with the alarms %s", storage.process.alarms()).isLessThan(EVENTS);
+                storage.run();
+            }
+            assertThat(SteppedStore.files(storage.disk, storage.process.store.layout.landing())).isEmpty();
+        }
+        new Commits("c3").run();
+        assertThat(bodies(committed)).containsExactlyInAnyOrderElementsOf(acknowledged);
+        assertThat(pointers.read(LOGS).orElseThrow())
+                .contains(VersionHint.read(objects, CONFIG.directoryOf(Signal.LOGS)).orElseThrow().name());
+    }
+
+    private void check() throws IOException {
+        if (!pointers.read(LOGS).equals(checkedMetadata)) {
+            checkedMetadata = pointers.read(LOGS);
+            LakeTable table = observer.tables().load(Signal.LOGS);
+            committed = OtherEngine.files(table).stream().map(file -> ObjectUrl.parse(file.location())).toList();
+            mark = table.mark();
+        }
+        List<ObjectUrl> files = new ArrayList<>(committed);
+        ledger.above(Signal.LOGS, mark, Integer.MAX_VALUE).entries().forEach(entry -> files.add(entry.file().url()));
+        List<String> bodies = bodies(files);
+        assertThat(bodies).as("rows in the lake").doesNotHaveDuplicates();
+        published.addAll(bodies);
+        assertThat(bodies).as("rows that were published").hasSameSizeAs(published);
+    }
+
+    private List<String> bodies(List<ObjectUrl> files) throws IOException {
+        List<String> bodies = new ArrayList<>();
+        for (ObjectUrl file : files) {
+            assertThat(objects.size(file)).as("size of %s", file).isPresent();
+            if (!bodiesOfFiles.containsKey(file)) {
+                Disk disk = new SimulatedDisk(0);
+                bodiesOfFiles.put(file, StoredBodies.read(disk, OtherEngine.download(objects, file, disk)));
+            }
+            bodies.addAll(bodiesOfFiles.get(file));
+        }
+        return bodies;
+    }
+
+    private void count(String what) {
+        counts.merge(what, 1, Integer::sum);
+    }
+
+    /// A program that is started again after each crash.
+    private abstract class Actor {
+        private final String name;
+        Life life;
+        Lake lake;
+        boolean isInStep;
+
+        Actor(String name) {
+            this.name = name;
+        }
+
+        void started() throws IOException {}
+
+        void crashed() {}
+
+        abstract void step() throws IOException;
+
+        final void restartIfOver() throws IOException {
+            if (life == null || life.isOver()) {
+                life = new Life(LakeSimulation.this, this::crashed);
+                lake = lake(name, life.reach(ObjectStore.class, objects), life.reach(Ledger.class, ledger),
+                        life.reach(SimulatedCatalog.Pointers.class, pointers));
+                started();
+            }
+        }
+
+        final void run() {
+            isInStep = true;
+            try {
+                restartIfOver();
+                attempt();
+                check();
+            } catch (IOException e) {
+                throw new AssertionError("after a step of " + name, e);
+            }
+            isInStep = false;
+        }
+
+        private void attempt() throws IOException {
+            try {
+                step();
+            } catch (IOException e) {
+                if (isCalm || e instanceof LakeSetBackException) {
+                    throw e;
+                }
+                count(e.getCause() instanceof ValidationException ? "refused by a validator" : "failed step");
+            }
+        }
+    }
+
+    private final class Storage extends Actor {
+        private final StorageConfig config =
+                RunningStorage.config(SteppedStore.ROOT).withFlush(Duration.ofSeconds(2), 1 + random.nextInt(8));
+        private SimulatedDisk disk;
+        private SteppedStore process;
+        private Converter converter;
+
+        Storage(String name, SimulatedDisk disk) {
+            super(name);
+            this.disk = disk;
+        }
+
+        @Override
+        void started() throws IOException {
+            process = new SteppedStore(disk, config, clocks, random.nextLong());
+            converter = new Converter(
+                    process.store,
+                    new LakeConversion(process.store, lake, new Random(random.nextLong()), Runnable::run), _ -> {});
+        }
+
+        @Override
+        void crashed() {
+            SimulatedDisk lost = disk;
+            disk = random.nextBoolean() ? lost.afterPowerCut(_ -> random.nextBoolean()) : lost.afterKill();
+            lost.die();
+        }
+
+        void land(Rows rows, String node) throws IOException {
+            restartIfOver();
+            assertThat(process.land(rows.from(node))).isInstanceOf(Lander.Stored.class);
+            acknowledged.addAll(rows.bodies());
+        }
+
+        @Override
+        void step() {
+            clocks.advanceMillis(3_000);
+            process.lander.step();
+            double conflicts = process.telemetry.metrics().lake.conflicts.get();
+            converter.step();
+            if (process.telemetry.metrics().lake.conflicts.get() > conflicts) {
+                count("conflict of claims");
+            }
+            assertThat(process.alarms()).doesNotContainKey(Alarm.LAKE_SET_BACK.label());
+            if (strikes(12, "crash between steps")) {
+                life.crash();
+            }
+        }
+    }
+
+    private final class Commits extends Actor {
+        private Committer committer;
+
+        Commits(String name) {
+            super(name);
+        }
+
+        @Override
+        void started() {
+            committer = new Committer(lake, clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
+        }
+
+        @Override
+        void step() throws IOException {
+            committer.commit(Signal.LOGS);
+        }
+    }
+
+    private final class Upkeep extends Actor {
+        Upkeep() {
+            super("engine");
+        }
+
+        @Override
+        void step() throws IOException {
+            if (OtherEngine.compact(lake, random)) {
+                count("compacted");
+            }
+            if (random.nextBoolean()) {
+                OtherEngine.expire(lake);
+                count("expired");
+            }
+        }
+    }
+}

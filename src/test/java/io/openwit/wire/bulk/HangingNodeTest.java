@@ -1,0 +1,199 @@
+package io.openwit.wire.bulk;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Recogniser;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.CutProxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// A node of a cluster that does not answer a batch: because it is dead, because it hangs, or because its disk is slow.
+/// The times are those of docs/cluster.md, "What happens when".
+class HangingNodeTest {
+    private static final NodeId NODE = new NodeId("n1");
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    private static final Duration TICK = Duration.ofMillis(10);
+
+    /// Only the test moves the clock.
+    private final AtomicLong passedNanos = new AtomicLong();
+
+    private final Clocks clocks = new Clocks() {
+        @Override
+        public long wallNanos() {
+            return System.currentTimeMillis() * 1_000_000L;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return passedNanos.get();
+        }
+    };
+
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private final CountDownLatch arrived = new CountDownLatch(1);
+    private final CountDownLatch written = new CountDownLatch(1);
+    private BulkServer server;
+    private CutProxy network;
+    private BulkClient client;
+
+    @BeforeEach
+    void serve() throws Exception {
+        server = new BulkServer(BulkServerConfig.of("127.0.0.1", 0), NODE, new FingerprintKey(1, 2), _ -> {
+            arrived.countDown();
+            try {
+                written.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            return new Accepted(1, 0, 0, "");
+        }, _ -> Recogniser.NO_ANSWER, _ -> true, telemetry, threads).start();
+        network = new CutProxy(server.port());
+    }
+
+    private void connect(Duration helloTimeout) {
+        BulkClientConfig config = new BulkClientConfig(
+                "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
+                BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF, Optional.empty(),
+                Optional.of(NODE));
+        client = new BulkClient(config, clocks, telemetry, threads, new Random(1), helloTimeout);
+        await().atMost(LIMIT).until(() -> {
+            passedNanos.addAndGet(BulkClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
+            return client.step();
+        });
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        written.countDown();
+        client.close();
+        network.close();
+        server.close();
+        threads.shutdownNow();
+    }
+
+    @Test
+    void aKilledNodeIsLeftOutWithinASecond() {
+        connect(LIMIT);
+        server.close();
+        await().atMost(LIMIT).until(() -> !client.connected());
+
+        assertThat(timeUntilFailing()).isLessThanOrEqualTo(Duration.ofSeconds(1));
+    }
+
+    /// The port of a node that stops closes before gossip has told the gateway.
+    @Test
+    void aNodeThatWasConnectedRaisesTheAlarmOnlyIfItStaysAway() {
+        connect(LIMIT);
+        server.close();
+        await().atMost(LIMIT).until(() -> !client.connected());
+
+        timeUntilFailing();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+
+        passedNanos.addAndGet(BulkClient.GOODBYE.toNanos());
+        client.step();
+        assertThat(telemetry.alarms().standing())
+                .containsOnlyKeys("ingest-node-unreachable:127.0.0.1:" + network.port());
+    }
+
+    @Test
+    void aClientThatIsClosedWhileItConnectsLeavesNoAlarm() {
+        Supplier<String> closesMeanwhile = () -> {
+            client.close();
+            return "";
+        };
+        client = new BulkClient(
+                BulkClientConfig.of("127.0.0.1", network.port(), closesMeanwhile, Optional.empty(), Optional.of(NODE)),
+                clocks, telemetry, threads, new Random(1));
+
+        assertThat(client.step()).isFalse();
+
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatSaysNoHelloEitherIsLeftOutAndItsBatchesCanGoElsewhere() throws Exception {
+        connect(Duration.ofMillis(200));
+        Future<Outcome> answer = send();
+        network.lose(CutProxy.Direction.ANSWERS);
+
+        // The wait for the hello passes in real time, and is shorter in this test.
+        assertThat(timeUntilFailing().plus(HangWatch.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
+        assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
+
+        network.endConnections();
+        await().atMost(LIMIT).until(() -> {
+            passedNanos.addAndGet(NodeHealth.FIRST_PAUSE.toNanos());
+            client.step();
+            return !client.isFailing();
+        });
+    }
+
+    @Test
+    void aNodeWithASlowDiskKeepsItsBatches() throws Exception {
+        connect(LIMIT);
+        Future<Outcome> answer = send();
+
+        for (int i = 0; i < 3; i++) {
+            stepAfterPatience();
+        }
+
+        assertThat(client.isFailing()).isFalse();
+        written.countDown();
+        assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+    }
+
+    private Future<Outcome> send() throws InterruptedException {
+        BatchHeader.Writer header = new BatchHeader.Writer(Signal.LOGS, new TenantId("acme"), 1, 1, List.of());
+        header.row(0, 1, true);
+        Batch batch = new Batch(header.part(1, 2, 1, true).finish(), ByteBuffer.allocate(100));
+        Future<Outcome> answer = threads.submit(() -> client.consume(batch));
+        assertThat(arrived.await(LIMIT.toSeconds(), SECONDS)).isTrue();
+        client.step(); // sees the batch for the first time
+        return answer;
+    }
+
+    /// Moves the clock until the client calls the node failing, or [#LIMIT] has passed.
+    private Duration timeUntilFailing() {
+        Duration passed = Duration.ZERO;
+        while (!client.isFailing() && passed.compareTo(LIMIT) < 0) {
+            passedNanos.addAndGet(TICK.toNanos());
+            passed = passed.plus(TICK);
+            client.step();
+        }
+        return passed;
+    }
+
+    private void stepAfterPatience() {
+        passedNanos.addAndGet(HangWatch.PATIENCE.toNanos());
+        client.step();
+    }
+}

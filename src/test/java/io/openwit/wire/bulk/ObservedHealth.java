@@ -1,0 +1,28 @@
+package io.openwit.wire.bulk;
+
+import io.openwit.base.model.Clocks;
+
+/// The real [NodeHealth], for a simulated connection in another package.
+public final class ObservedHealth {
+    private final NodeHealth health;
+
+    public ObservedHealth(Clocks clocks) {
+        health = new NodeHealth(clocks);
+    }
+
+    public void failed() {
+        health.failed();
+    }
+
+    public void hangs() {
+        health.hangs();
+    }
+
+    public void answered() {
+        health.answered();
+    }
+
+    public boolean isFailing(boolean connected) {
+        return health.isFailing(connected);
+    }
+}

@@ -1,0 +1,52 @@
+package io.openwit.wire.columnar;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.read.SealedMessages;
+import java.nio.ByteBuffer;
+import org.apache.arrow.flatbuf.Buffer;
+import org.apache.arrow.flatbuf.DictionaryBatch;
+import org.apache.arrow.flatbuf.Message;
+import org.apache.arrow.flatbuf.RecordBatch;
+
+/// Measures the messages of a sealed batch.
+public final class MessageSizes {
+    private MessageSizes() {}
+
+    /// Size of the largest message without compression.
+    public static long largestPlain(Batch batch) throws MalformedBatchException {
+        long largest = 0;
+        for (SealedMessages.Message message : SealedMessages.of(batch.rows())) {
+            largest = Math.max(largest, plain(message));
+        }
+        return largest;
+    }
+
+    /// Size of the largest message as it was sealed.
+    public static long largest(Batch batch) throws MalformedBatchException {
+        long largest = 0;
+        for (SealedMessages.Message message : SealedMessages.of(batch.rows())) {
+            largest = Math.max(largest, message.encapsulated().remaining());
+        }
+        return largest;
+    }
+
+    private static long plain(SealedMessages.Message message) {
+        Message flat = Message.getRootAsMessage(message.metadata().duplicate().order(LITTLE_ENDIAN));
+        RecordBatch record = message.kind() == SealedMessages.Kind.RECORD
+                ? (RecordBatch) flat.header(new RecordBatch())
+                : ((DictionaryBatch) flat.header(new DictionaryBatch())).data();
+        ByteBuffer body = message.body().duplicate().order(LITTLE_ENDIAN);
+        long bytes = message.metadata().remaining();
+        for (int i = 0; i < record.buffersLength(); i++) {
+            Buffer buffer = record.buffers(i);
+            if (buffer.length() > 0) {
+                long plain = body.getLong((int) buffer.offset());
+                bytes += (plain < 0 ? buffer.length() : plain) + 7 & -8;
+            }
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,108 @@
+package io.openwit.wire.columnar;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.bytes.Bytes;
+import java.util.Arrays;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/// Fills columns with random values of their types, determined by a seed.
+public final class RandomRows {
+    private final Random random;
+
+    private RandomRows(long seed) {
+        random = new Random(seed);
+    }
+
+    public static Columns of(Signal signal, int rows, long seed) {
+        Columns columns = Columns.of(signal);
+        columns.reset(new TenantId("t1"));
+        append(columns, rows, seed);
+        return columns;
+    }
+
+    /// Appends one part.
+    static void append(Columns columns, int rows, long seed) {
+        columns.beginPart();
+        appendRows(columns, rows, seed);
+        columns.endPart();
+    }
+
+    static void appendRows(Columns columns, int rows, long seed) {
+        RandomRows source = new RandomRows(seed);
+        for (int row = 0; row < rows; row++) {
+            source.fill(columns);
+            OneRow.end(columns, source.random.nextLong(), source.random.nextLong(), true, 1 + source.random.nextInt(),
+                    10, 0);
+        }
+    }
+
+    /// Adds a value to each column except the tenant, which the columns append themselves.
+    void fill(Columns columns) {
+        for (StructColumn.Named named : columns.columns) {
+            if (!named.name().equals("tenant")) {
+                fill(named.column(), named.nullable());
+            }
+        }
+    }
+
+    static void fillOne(Columns columns, long seed) {
+        new RandomRows(seed).fill(columns);
+    }
+
+    private void fill(Column column, boolean nullable) {
+        if (nullable && random.nextInt(5) == 0) {
+            column.appendNull();
+            return;
+        }
+        switch (column) {
+            case BoolColumn bools -> bools.append(random.nextBoolean());
+            case IntColumn ints -> ints.append(random.nextInt());
+            case LongColumn longs -> longs.append(random.nextLong());
+            case FixedColumn fixed -> {
+                byte[] bytes = new byte[16];
+                random.nextBytes(bytes);
+                fixed.append(bytes, 0);
+            }
+            case Utf8Column texts -> {
+                byte[] text = slack(text(1000));
+                texts.append(text, 0, text.length - Bytes.SLACK);
+            }
+            case DictColumn texts -> {
+                byte[] text = slack(text(20));
+                texts.append(text, 0, text.length - Bytes.SLACK);
+            }
+            case MapColumn map -> {
+                @Nullable
+                String[] entries = new String[2 * random.nextInt(4)];
+                for (int i = 0; i < entries.length; i += 2) {
+                    entries[i] = "key" + (1 + i / 2);
+                    entries[i + 1] = random.nextInt(5) == 0 ? null : text(50);
+                }
+                OneMap.append(map, entries);
+            }
+            case StructColumn struct -> {
+                struct.members.forEach(member -> fill(member.column(), member.nullable()));
+                struct.append();
+            }
+            case ListColumn<?> list -> {
+                for (int i = random.nextInt(4); i > 0; i--) {
+                    fill(list.elements(), false);
+                }
+                list.append();
+            }
+        }
+    }
+
+    private String text(int kinds) {
+        return "é".repeat(random.nextInt(3)) + "text " + random.nextInt(kinds);
+    }
+
+    static byte[] slack(String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        return Arrays.copyOf(bytes, bytes.length + Bytes.SLACK);
+    }
+}

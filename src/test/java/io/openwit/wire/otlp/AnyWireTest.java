@@ -1,0 +1,51 @@
+package io.openwit.wire.otlp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Message;
+import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
+import java.util.SplittableRandom;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
+
+/// The encoding of a request changes neither its sealed rows, byte for byte, nor its fingerprints.
+@Tag(Effort.SLOW)
+class AnyWireTest {
+    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void logsAreReadFromAnyWire(@ForAll long seed) throws Exception {
+        assertSame(Signal.LOGS, seed);
+    }
+
+    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void spansAreReadFromAnyWire(@ForAll long seed) throws Exception {
+        assertSame(Signal.TRACES, seed);
+    }
+
+    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void metricsAreReadFromAnyWire(@ForAll long seed) throws Exception {
+        assertSame(Signal.METRICS, seed);
+    }
+
+    private static void assertSame(Signal signal, long seed) throws Exception {
+        SplittableRandom random = new SplittableRandom(seed);
+        Message request = new DrawnOtlp(random).draw(signal);
+        byte[] other = new AnyWire(random).write(request);
+        assertThat(DrawnOtlp.request(signal).mergeFrom(other).build().toByteString().size())
+                .as("protobuf reads the same")
+                .isGreaterThanOrEqualTo(request.getSerializedSize());
+
+        Reading usual = new Reading(signal).read(request);
+        Reading unusual = new Reading(signal).read(other);
+
+        assertThat(unusual.result.rows()).isEqualTo(usual.result.rows());
+        assertThat(unusual.result.rejected()).isEqualTo(usual.result.rejected());
+        if (usual.result.rows() > 0) {
+            assertThat(unusual.fingerprints()).isEqualTo(usual.fingerprints());
+            assertThat(unusual.rows()).isEqualTo(usual.rows());
+        }
+    }
+}

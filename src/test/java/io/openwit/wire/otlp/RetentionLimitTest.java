@@ -1,0 +1,109 @@
+package io.openwit.wire.otlp;
+
+import static io.openwit.wire.otlp.OtlpRequests.TIME;
+import static io.openwit.wire.otlp.OtlpRequests.log;
+import static io.openwit.wire.otlp.OtlpRequests.logs;
+import static io.openwit.wire.otlp.OtlpRequests.metrics;
+import static io.openwit.wire.otlp.OtlpRequests.span;
+import static io.openwit.wire.otlp.OtlpRequests.traces;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Message;
+import io.opentelemetry.proto.metrics.v1.Gauge;
+import io.opentelemetry.proto.metrics.v1.Metric;
+import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Rows at a door whose storage keeps seven days.
+class RetentionLimitTest {
+    private static final long DAY = 86_400_000_000_000L;
+    private static final long OLD = TIME - 40 * DAY;
+
+    /// Milliseconds in a field for nanoseconds: a time in 1970.
+    private static final long ABSURD = TIME / 1_000_000;
+
+    private static final ReaderLimits WEEK = ReaderLimits.DEFAULT.withRetention(new RetentionDays(7, Map.of()));
+
+    @ParameterizedTest
+    @EnumSource(Signal.class)
+    void aRowOlderThanTheRetentionIsRejectedWhateverItsOtherTimeSays(Signal signal) throws Exception {
+        for (long other : new long[] {TIME, OLD, 0, ABSURD}) {
+            ReadResult result = read(signal, OLD, other).result;
+
+            assertThat(result.rows()).isZero();
+            assertThat(result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
+            assertThat(result.notice())
+                    .isEqualTo("time is older than the retention of 7 days (storage_node.retention.days)");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Signal.class)
+    void theRetentionEndsExactlySevenDaysBeforeTheArrival(Signal signal) throws Exception {
+        assertThat(read(signal, Reading.ARRIVAL - 7 * DAY, TIME).result.rows()).isEqualTo(1);
+        assertThat(read(signal, Reading.ARRIVAL - 7 * DAY - 1, TIME).result.rows()).isZero();
+    }
+
+    /// A counter of a process that has run for weeks has such a start.
+    @ParameterizedTest
+    @EnumSource(Signal.class)
+    void anOldTimeThatDoesNotPlaceTheRowIsStoredAsSent(Signal signal) throws Exception {
+        Reading reading = read(signal, TIME, OLD);
+
+        assertThat(reading.result.notice()).isEmpty();
+        assertThat(reading.rows()).hasSize(1).isEqualTo(new Reading(signal).read(request(signal, TIME, OLD)).rows());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LOGS", "TRACES"})
+    void theOtherTimeReplacesOneThatIsAbsurdAndIsJudgedInItsPlace(Signal signal) throws Exception {
+        for (long absurd : new long[] {ABSURD, TIME + 30 * DAY, -1}) {
+            assertThat(read(signal, absurd, TIME).result.mended(MendReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
+            assertThat(read(signal, absurd, OLD).result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
+            assertThat(read(signal, absurd, 0).result.rejected(RejectReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
+        }
+        assertThat(read(signal, 0, OLD).result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
+        assertThat(read(signal, 0, 0).result.rows()).as("a row without a time has no age").isEqualTo(1);
+    }
+
+    @Test
+    void aNodeThatDoubtsItsClockRejectsNoRowForItsAge() throws Exception {
+        Reading reading = new Reading(Signal.LOGS, WEEK);
+        reading.reader.judgeTimes(false);
+
+        assertThat(reading.read(request(Signal.LOGS, OLD, TIME)).result.rows()).isEqualTo(1);
+    }
+
+    @Test
+    void narrowerLimitsKeepTheRetention() {
+        assertThat(WEEK.halved().withFewSharedAttributes().withPartBytes(1).retention()).isEqualTo(WEEK.retention());
+    }
+
+    private static Reading read(Signal signal, long time, long other) throws MalformedRequestException {
+        return new Reading(signal, WEEK).read(request(signal, time, other));
+    }
+
+    /// @param time the time of a log or a point, or the start of a span
+    /// @param other the observed time of a log, the start of a point, or the end of a span
+    private static Message request(Signal signal, long time, long other) {
+        return switch (signal) {
+            case LOGS -> logs(log().setTimeUnixNano(time).setObservedTimeUnixNano(other).build());
+            case TRACES -> traces(span().setStartTimeUnixNano(time).setEndTimeUnixNano(other).build());
+            case METRICS -> metrics(Metric.newBuilder()
+                    .setName("m")
+                    .setGauge(Gauge.newBuilder().addDataPoints(
+                            NumberDataPoint.newBuilder().setTimeUnixNano(time).setStartTimeUnixNano(other).setAsInt(1)))
+                    .build());
+        };
+    }
+}

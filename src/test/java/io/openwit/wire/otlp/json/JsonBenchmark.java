@@ -1,0 +1,80 @@
+package io.openwit.wire.otlp.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.CodedInputStream;
+import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.cli.load.OtlpGenerator;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.otlp.OneBatch;
+import io.openwit.wire.otlp.OtlpJson;
+import io.openwit.wire.otlp.OtlpReader;
+import io.openwit.wire.otlp.PartTarget;
+import io.openwit.wire.otlp.Reading;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.Warmup;
+
+/// Measures a log row that arrives as JSON, with 8 attributes and 513 bytes as protobuf. The results are nanoseconds
+/// and bytes per row.
+@State(Scope.Thread)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.NANOSECONDS)
+@OperationsPerInvocation(JsonBenchmark.ROWS)
+@Warmup(iterations = 4, time = 1)
+@Measurement(iterations = 5, time = 1)
+@Fork(1)
+public class JsonBenchmark {
+    static final int ROWS = 1000;
+
+    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final ByteSink sink = new ByteSink(16 << 20);
+    private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
+    private final ReadResult result = new ReadResult();
+    private final Columns columns = Columns.of(Signal.LOGS);
+    private final PartTarget target = new OneBatch(columns);
+
+    private byte[] json = {};
+
+    @Setup
+    public void makeRequest() throws IOException {
+        OtlpGenerator generator = new OtlpGenerator("bench", 1, Reading.ARRIVAL, 1000);
+        generator.write(Signal.LOGS, 0, ROWS);
+        ExportLogsServiceRequest request = ExportLogsServiceRequest.parseFrom(
+                CodedInputStream.newInstance(generator.array(), generator.offset(), generator.length()));
+        json = OtlpJson.plain().print(request).getBytes(UTF_8);
+    }
+
+    @Benchmark
+    public int toProtobuf() throws MalformedRequestException {
+        sink.clear();
+        return transcoder.toProtobuf(Signal.LOGS, json, 0, json.length, sink);
+    }
+
+    @Benchmark
+    public int toColumns() throws MalformedRequestException {
+        int length = toProtobuf();
+        columns.reset(TenantId.DEFAULT);
+        result.clear();
+        columns.beginPart();
+        reader.read(Signal.LOGS, sink.array(), 0, length, Reading.ARRIVAL, target, result);
+        columns.endPart();
+        return columns.rows();
+    }
+}
