@@ -1,8 +1,8 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.config.ConfigException;
 import io.openwit.config.SettingVariables;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
@@ -9,7 +10,6 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigException;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;

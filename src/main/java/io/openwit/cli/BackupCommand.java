@@ -6,14 +6,14 @@ import io.openwit.admin.backup.BackupCheck;
 import io.openwit.admin.backup.BackupRefusedException;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.Overrides;
 import java.io.File;
@@ -118,7 +118,7 @@ final class BackupCommand implements Callable<Integer> {
                 ? dataDirectory
                 : ConfigReader.read(Optional.ofNullable(file), Overrides.ofProcess(sets), System::getenv,
                         _ -> List.of())
-                        .get(ConfigKeys.DATA_DIR);
+                        .get(NodeSettings.DATA_DIR);
     }
 
     private static int maxOpenFiles() {

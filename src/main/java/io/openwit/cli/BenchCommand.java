@@ -2,6 +2,8 @@ package io.openwit.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ValueType;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
@@ -14,8 +16,6 @@ import io.openwit.cli.bench.PipelineBench;
 import io.openwit.cli.bench.SteadyLoad;
 import io.openwit.cli.bench.TenantsBench;
 import io.openwit.cli.bench.WalBench;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ValueType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import java.nio.file.Path;

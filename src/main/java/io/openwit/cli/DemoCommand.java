@@ -1,5 +1,7 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
@@ -9,8 +11,6 @@ import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.Demo;
 import io.openwit.cli.demo.DemoLake;
 import io.openwit.cli.demo.ShopTraffic;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;

@@ -1,13 +1,13 @@
 package io.openwit.cli;
 
 import io.openwit.admin.erase.Place;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.config.ConfigException;
-import io.openwit.config.HostPort;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.openwit.cli;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.keys.Config;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.config.rules.ContainerMemory;
 import io.openwit.config.rules.MemoryPlan;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class IdlePreparation implements AutoCloseable {
         if (!MemoryPlan.of(config, ContainerMemory.limitBytes()).hasRoomForAotCache()) {
             return;
         }
-        boolean isLimited = config.get(ConfigKeys.MEMORY_GB).isPresent() || ContainerMemory.limitBytes().isPresent();
+        boolean isLimited = config.get(ProcessSettings.MEMORY_GB).isPresent() || ContainerMemory.limitBytes().isPresent();
         LOG.info("there is no AOT cache, so the node takes longer to reach its speed: `" + script + " prepare` makes it"
                 + (isLimited ? "" : ", and so does this node when the machine is idle"));
         if (isLimited) {

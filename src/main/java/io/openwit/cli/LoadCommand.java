@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -12,7 +13,6 @@ import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadProgress;
 import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.config.ValueType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

@@ -1,11 +1,12 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.tls.TlsSettings;
+import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.HostPort;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.TlsRules;
@@ -24,32 +25,32 @@ record LocalNode(Config config) {
 
     /// @throws CommandException the configuration leaves the port to chance
     String adminUrl() throws CommandException {
-        int port = config.get(ConfigKeys.ADMIN_PORT);
+        int port = config.get(AdminSettings.ADMIN_PORT);
         if (port == 0) {
             throw CommandException.usage("admin.port is 0, so --url must give the address of the node");
         }
-        String bind = config.get(ConfigKeys.ADMIN_BIND);
+        String bind = config.get(AdminSettings.ADMIN_BIND);
         String host = GossipRules.isAnyAddress(bind) ? "127.0.0.1" : bind;
         return (usesTls() ? "https://" : "http://") + new HostPort(host, port);
     }
 
     /// The file with the certificate of the admin port; empty if the port uses no TLS.
     Optional<Path> adminCertificate() {
-        return usesTls() ? TlsRules.files(config, ConfigKeys.ADMIN_TLS).certificate() : Optional.empty();
+        return usesTls() ? TlsRules.files(config, AdminSettings.ADMIN_TLS).certificate() : Optional.empty();
     }
 
     private boolean usesTls() {
-        return TlsRules.isEnabled(config, ConfigKeys.ADMIN_TLS);
+        return TlsRules.isEnabled(config, AdminSettings.ADMIN_TLS);
     }
 
     /// The CAs by which the node verifies other nodes.
     Optional<Path> authorities() {
-        return config.get(ConfigKeys.TLS_SERVER_AUTHORITIES);
+        return config.get(TlsSettings.TLS_SERVER_AUTHORITIES);
     }
 
     /// @throws CommandException the file cannot be read
     Optional<String> operatorsToken() throws CommandException {
-        Optional<Path> file = config.get(ConfigKeys.ADMIN_TOKEN_FILE);
+        Optional<Path> file = config.get(AdminSettings.ADMIN_TOKEN_FILE);
         try {
             return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()).strip());
         } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -11,7 +12,6 @@ import io.openwit.base.process.Release;
 import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ArgumentText;
-import io.openwit.config.ConfigException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

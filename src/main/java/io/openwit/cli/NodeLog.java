@@ -1,10 +1,11 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.ProcessLog;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.ConfigKeys.LogFormat;
+import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.ProcessSettings.LogFormat;
 import io.openwit.config.SettingVariables;
 import java.util.List;
 import java.util.Optional;
@@ -16,9 +17,9 @@ final class NodeLog {
 
     /// Takes the format from `--set` or the environment, so that it holds for a mistake in the command line too.
     static void beforeConfiguration(List<String> arguments) {
-        if (given(ConfigKeys.LOG_FORMAT, arguments).filter(LogFormat.JSON.name()::equalsIgnoreCase).isPresent()) {
+        if (given(ProcessSettings.LOG_FORMAT, arguments).filter(LogFormat.JSON.name()::equalsIgnoreCase).isPresent()) {
             ProcessLog.writeJson(
-                    given(ConfigKeys.NODE_ID_KEY, arguments).orElse(ConfigKeys.NODE_ID_KEY.defaultValue().value()));
+                    given(NodeSettings.NODE_ID_KEY, arguments).orElse(NodeSettings.NODE_ID_KEY.defaultValue().value()));
         }
     }
 
@@ -33,11 +34,11 @@ final class NodeLog {
 
     /// @param isVerbose whether `--verbose` is given, which overrides the configured level
     static void configure(Config config, boolean isVerbose) {
-        if (config.get(ConfigKeys.LOG_FORMAT) == LogFormat.JSON) {
-            ProcessLog.writeJson(config.get(ConfigKeys.NODE_ID_KEY).value());
+        if (config.get(ProcessSettings.LOG_FORMAT) == LogFormat.JSON) {
+            ProcessLog.writeJson(config.get(NodeSettings.NODE_ID_KEY).value());
         }
         if (!isVerbose) {
-            ProcessLog.setLevel(switch (config.get(ConfigKeys.LOG_LEVEL)) {
+            ProcessLog.setLevel(switch (config.get(ProcessSettings.LOG_LEVEL)) {
                 case ERROR -> Level.SEVERE;
                 case WARN -> Level.WARNING;
                 case INFO -> Level.INFO;

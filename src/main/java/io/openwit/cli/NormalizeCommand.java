@@ -2,6 +2,8 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -9,14 +11,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.door.Compression;
 import io.openwit.door.CorruptBodyException;
+import io.openwit.follower.output.OutputSettings;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
 import io.openwit.gateway.Encoding;
@@ -88,7 +88,7 @@ final class NormalizeCommand implements Callable<Integer> {
         Optional<Signal> found = signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         Encoding encoding = kind == Signal.LOGS && found.isEmpty() ? Encoding.NDJSON : Encoding.JSON;
-        ReachedOutputs reached = new ReachedOutputs(config.get(ConfigKeys.OUTPUTS), owner);
+        ReachedOutputs reached = new ReachedOutputs(config.get(OutputSettings.OUTPUTS), owner);
         DryRun.Result result = new Normalizer(config).run(owner, kind, encoding, request, reached::add);
         return switch (result.outcome()) {
             case Accepted accepted -> {

@@ -1,9 +1,9 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.config.Config;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.DryRun;

@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.process.CommandException;
@@ -7,7 +8,6 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.config.ConfigException;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.NamedOutput;

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
 import io.openwit.cli.bench.TrainingRun;
-import io.openwit.config.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

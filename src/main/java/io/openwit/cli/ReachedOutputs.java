@@ -5,10 +5,10 @@ import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.OutputEntry;
 import io.openwit.config.rules.Outputs;
 import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.output.OutputEntry;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.PrintWriter;

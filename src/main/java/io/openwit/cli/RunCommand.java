@@ -1,6 +1,10 @@
 package io.openwit.cli;
 
 import io.openwit.admin.backup.BackupRefusedException;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.natives.CodeDirectory;
 import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.natives.Platform;
@@ -10,13 +14,11 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.HangUpSignal;
 import io.openwit.base.process.HeapRestart;
 import io.openwit.base.process.JvmFlags;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.reload.ReloadRequests;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
+import io.openwit.config.Isolation;
 import io.openwit.config.Overrides;
-import io.openwit.config.Role;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.ContainerMemory;
 import io.openwit.config.rules.MemoryPlan;
@@ -111,11 +113,11 @@ public final class RunCommand implements Callable<Integer> {
         Config config = read(Optional.ofNullable(file));
         TemporaryDirectory.logMove();
         ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
-        if (forward != null && !config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest()) {
+        if (forward != null && !config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()) {
             LOG.warning("--forward has no effect, because only the roles standalone and ingest have outputs");
         }
         if (isIsolated) {
-            Role own = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+            Role own = config.get(NodeSettings.DEPLOYMENT_ROLE);
             if (own == Role.GATEWAY || own == Role.CONTROL) {
                 throw CommandException.usage("--isolated: role " + own.label() + " cannot run without other nodes");
             }
@@ -123,8 +125,8 @@ public final class RunCommand implements Callable<Integer> {
                     + String.join(", ", config.differences(config.beforeIsolation())));
         }
         Duration stopLimit = STOP_MARGIN
-                .plusMillis(config.get(ConfigKeys.SHUTDOWN_DELAY_MS))
-                .plusMillis(config.get(ConfigKeys.SHUTDOWN_MS));
+                .plusMillis(config.get(ProcessSettings.SHUTDOWN_DELAY_MS))
+                .plusMillis(config.get(ProcessSettings.SHUTDOWN_MS));
         try (StopSignal signal = StopSignal.listen(stopLimit)) {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
             IdlePreparation preparation = new IdlePreparation(config);
@@ -195,7 +197,7 @@ public final class RunCommand implements Callable<Integer> {
         if (file != null && Files.exists(file) && !Files.isRegularFile(file)) {
             return List.of();
         }
-        Path data = read(Optional.ofNullable(file)).get(ConfigKeys.DATA_DIR);
+        Path data = read(Optional.ofNullable(file)).get(NodeSettings.DATA_DIR);
         return List.of(CodeDirectory.own(DataDirectory.temporary(data)));
     }
 
@@ -207,7 +209,7 @@ public final class RunCommand implements Callable<Integer> {
         try {
             Config config = ConfigRules.read(source, overrides, System::getenv);
             NodeLog.configure(config, isVerbose);
-            return isIsolated ? config.isolated() : config;
+            return isIsolated ? Isolation.of(config) : config;
         } catch (ConfigException e) {
             NodeLog.configure(e.readable(), isVerbose);
             throw e;

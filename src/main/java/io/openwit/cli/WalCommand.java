@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -10,7 +11,6 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigException;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;

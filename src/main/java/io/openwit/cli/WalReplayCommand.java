@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigException;
 import io.openwit.follower.handoff.AnsweredBatches;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.HandoffConfig;

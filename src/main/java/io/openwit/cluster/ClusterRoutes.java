@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
@@ -19,7 +20,6 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.Routing;
 import io.openwit.cluster.control.Routing.Fitness;
-import io.openwit.config.HostPort;
 import io.openwit.gateway.Route;
 import io.openwit.gateway.Routes;
 import java.util.ArrayList;

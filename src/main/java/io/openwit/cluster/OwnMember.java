@@ -1,5 +1,9 @@
 package io.openwit.cluster;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
@@ -9,10 +13,7 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.cluster.control.Thresholds;
 import io.openwit.cluster.gossip.Membership;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
-import io.openwit.config.Role;
+import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
 import java.util.EnumSet;
@@ -59,12 +60,12 @@ public final class OwnMember {
 
     private Member member(Map<String, String> doors, MemberState state, int capacity, int waiting, RoutingPlan plan) {
         return new Member(
-                config.get(ConfigKeys.NODE_ID_KEY), own.epoch(), roles(), doors, state, capacity, waiting, plan,
+                config.get(NodeSettings.NODE_ID_KEY), own.epoch(), roles(), doors, state, capacity, waiting, plan,
                 Membership.PROTOCOL, version());
     }
 
     public Set<MemberRole> roles() {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         Set<MemberRole> roles = switch (role) {
             case STANDALONE -> EnumSet.of(MemberRole.GATEWAY, MemberRole.INGEST, MemberRole.STORAGE);
             case GATEWAY -> EnumSet.of(MemberRole.GATEWAY);
@@ -89,10 +90,10 @@ public final class OwnMember {
     /// A door on loopback stays there. The others are reached at the advertised host. Without one, a door on all
     /// addresses is reached where gossip is.
     private String reachable(HostPort door) {
-        if (config.get(ConfigKeys.ADVERTISE).isEmpty() && GossipRules.isAnyAddress(door.host())) {
+        if (config.get(ClusterSettings.ADVERTISE).isEmpty() && GossipRules.isAnyAddress(door.host())) {
             return GossipRules.listen(config).map(at -> new HostPort(at.host(), door.port())).orElse(door).toString();
         }
-        boolean isElsewhere = config.get(ConfigKeys.ADVERTISE).isPresent() && !HostPort.isLoopback(door.host());
+        boolean isElsewhere = config.get(ClusterSettings.ADVERTISE).isPresent() && !HostPort.isLoopback(door.host());
         return (isElsewhere
                 ? new HostPort(GossipRules.advertised(config, door).host(), door.port())
                 : door)

@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
@@ -7,7 +8,6 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
 import io.openwit.cluster.ClusterRoutes.Connection;
-import io.openwit.config.HostPort;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;

@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
@@ -17,7 +18,6 @@ import io.openwit.cluster.PeerConnection.Reach;
 import io.openwit.cluster.control.Routing;
 import io.openwit.cluster.control.Routing.Fitness;
 import io.openwit.cluster.gossip.Membership;
-import io.openwit.config.HostPort;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.gateway.Routes;
 import java.util.ArrayList;

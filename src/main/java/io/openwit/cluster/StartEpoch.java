@@ -1,12 +1,14 @@
 package io.openwit.cluster;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Clocks;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -38,11 +40,11 @@ public final class StartEpoch {
     /// @param ofPostgres the last epoch that Postgres knows; empty if it does not answer
     public long floor(boolean hasWal, OptionalLong ofPostgres, StorageEpochs storage) throws InterruptedException {
         long known = Math.max(ofPostgres.orElse(0), archived());
-        boolean isPostgresShared = config.get(ConfigKeys.POSTGRES).isPresent();
+        boolean isPostgresShared = config.get(PostgresSettings.POSTGRES).isPresent();
         // The other members of a cluster remember epochs, and Postgres has the same ones if the nodes share it.
         boolean isClustered = GossipRules.listen(config).isPresent();
         // The copy of the WAL knows epochs too, but it may be away, and a start does not wait long for a bucket.
-        boolean hasCopy = config.get(ConfigKeys.WAL_COPY_URL).isPresent();
+        boolean hasCopy = config.get(IngestSettings.WAL_COPY_URL).isPresent();
         if (ofPostgres.isEmpty() || isClustered && !isPostgresShared || hasCopy) {
             known = Math.max(known, ofClock(clocks));
         }
@@ -59,7 +61,7 @@ public final class StartEpoch {
     /// be readable later, and would then know old batches.
     private long archived() {
         try {
-            return new ArchiveReader(disk, archive).lastEpoch(config.get(ConfigKeys.NODE_ID_KEY));
+            return new ArchiveReader(disk, archive).lastEpoch(config.get(NodeSettings.NODE_ID_KEY));
         } catch (IOException e) {
             long epoch = ofClock(clocks);
             LOG.warning("the archive cannot be read, so the clock gives the epoch of new batches: dir=" + archive

@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.NodeId;
@@ -7,7 +8,6 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.cluster.PeerConnection.Reach;
 import io.openwit.cluster.control.Routing;
-import io.openwit.config.HostPort;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;

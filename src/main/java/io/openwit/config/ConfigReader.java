@@ -2,10 +2,23 @@ package io.openwit.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.config.YamlValue.Empty;
-import io.openwit.config.YamlValue.Fields;
-import io.openwit.config.YamlValue.Items;
-import io.openwit.config.YamlValue.Text;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NearestName;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.YamlException;
+import io.openwit.base.keys.YamlReader;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Empty;
+import io.openwit.base.keys.YamlValue.Fields;
+import io.openwit.base.keys.YamlValue.Items;
+import io.openwit.base.keys.YamlValue.Text;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputSettings;
+import io.openwit.follower.output.OutputsReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -119,13 +132,13 @@ public final class ConfigReader {
     /// the node would otherwise stop sending to them.
     private void override(Overrides overrides) {
         overrides.variables().forEach(this::variable);
-        overrides.forward().ifPresent(_ -> values.put(ConfigKeys.HANDOFF_ENABLED, false, FORWARD));
+        overrides.forward().ifPresent(_ -> values.put(HandoffSettings.HANDOFF_ENABLED, false, FORWARD));
         overrides.sets().forEach(this::set);
         overrides.role()
-                .ifPresent(name -> values.overwrite(ConfigKeys.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
+                .ifPresent(name -> values.overwrite(NodeSettings.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
         overrides.forward().ifPresent(url -> {
-            List<OutputEntry> others = values.settings().of(ConfigKeys.OUTPUTS).value();
-            values.put(ConfigKeys.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, mistakes::add), FORWARD);
+            List<OutputEntry> others = values.settings().of(OutputSettings.OUTPUTS).value();
+            values.put(OutputSettings.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, mistakes::add), FORWARD);
         });
     }
 

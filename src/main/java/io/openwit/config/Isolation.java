@@ -1,10 +1,14 @@
 package io.openwit.config;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.Settings;
+import io.openwit.follower.handoff.HandoffSettings;
 import java.util.List;
 import java.util.Map;
 
 /// The keys that `run --isolated` ignores, because they lead to other machines, or to objects that another node uses.
-final class Isolation {
+public final class Isolation {
     /// The beginnings of their names.
     private static final List<String> OUTSIDE = List.of(
             "outputs", "archive.url", "processing.wal.copy.", "lake.", "object_store.", "ingestion.sources.kafka.",
@@ -17,12 +21,16 @@ final class Isolation {
         return OUTSIDE.stream().anyMatch(key.name()::startsWith);
     }
 
-    static Settings apply(Settings all) {
+    public static Config of(Config whole) {
+        return whole.isolated(Isolation::apply);
+    }
+
+    private static Settings apply(Settings all) {
         Settings inside = all.withValuesOf(new Settings(ConfigKeys.all(), Map.of()), Isolation::leadsOutside);
         // A storage in this process would otherwise take the batches that are owed to the endpoints.
-        boolean hasEndpoints = all.of(ConfigKeys.FLIGHT_ENDPOINT).value().isPresent()
-                || !all.of(ConfigKeys.FLIGHT_ENDPOINTS).value().isEmpty();
-        ConfigKey<Boolean> handoff = ConfigKeys.HANDOFF_ENABLED;
+        boolean hasEndpoints = all.of(HandoffSettings.FLIGHT_ENDPOINT).value().isPresent()
+                || !all.of(HandoffSettings.FLIGHT_ENDPOINTS).value().isEmpty();
+        ConfigKey<Boolean> handoff = HandoffSettings.HANDOFF_ENABLED;
         return hasEndpoints ? inside.with(new Config.Setting<>(handoff.name(), handoff, false, "--isolated")) : inside;
     }
 }

@@ -1,5 +1,7 @@
 package io.openwit.config;
 
+import io.openwit.base.keys.Config;
+import io.openwit.gateway.rules.RuleSettings;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -13,7 +15,7 @@ public final class RenameRules {
 
     /// The mistakes, one line each. The configuration may lack keys that have mistakes themselves.
     static List<String> mistakes(Config config) {
-        Map<String, String> rename = config.all(ConfigKeys.RENAME);
+        Map<String, String> rename = config.all(RuleSettings.RENAME);
         List<String> mistakes = new ArrayList<>();
         Set<String> inCircles = new HashSet<>();
         rename.forEach((old, name) -> {
@@ -27,14 +29,14 @@ public final class RenameRules {
                             + old + ": remove one of these renames");
                 }
             }
-            matching(old, config.get(ConfigKeys.DROP)).ifPresent(drop -> mistakes.add(place(config, old)
+            matching(old, config.get(RuleSettings.DROP)).ifPresent(drop -> mistakes.add(place(config, old)
                     + " has no effect, because normalisation.drop has " + drop + ": remove one of the two"));
         });
         return mistakes;
     }
 
     private static String place(Config config, String old) {
-        return config.where(ConfigKeys.RENAME, old) + "normalisation.rename." + old;
+        return config.where(RuleSettings.RENAME, old) + "normalisation.rename." + old;
     }
 
     /// The keys that lead back to `start`, beginning with it; empty if none does.

@@ -1,8 +1,14 @@
 package io.openwit.config;
 
-import io.openwit.config.YamlValue.Empty;
-import io.openwit.config.YamlValue.Field;
-import io.openwit.config.YamlValue.Fields;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.YamlException;
+import io.openwit.base.keys.YamlReader;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Empty;
+import io.openwit.base.keys.YamlValue.Field;
+import io.openwit.base.keys.YamlValue.Fields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,11 @@ package io.openwit.config;
 
 import static java.util.stream.Collectors.joining;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.TenantId;
+import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.SchemaReader;
 import io.openwit.wire.otlp.rules.TenantSchema;
 import java.util.List;
 import java.util.TreeMap;
@@ -59,12 +63,12 @@ public final class RuleYaml {
     }
 
     private <T> void key(ConfigKey<T> key, String name) {
-        if (key.equals(ConfigKeys.RENAME)) {
+        if (key.equals(RuleSettings.RENAME)) {
             entry(1, "rename", "");
-            config.all(ConfigKeys.RENAME).forEach((old, renamed) -> entry(2, old, value(renamed)));
-        } else if (key.equals(ConfigKeys.SCHEMAS)) {
+            config.all(RuleSettings.RENAME).forEach((old, renamed) -> entry(2, old, value(renamed)));
+        } else if (key.equals(RuleSettings.SCHEMAS)) {
             entry(1, name, "");
-            config.get(ConfigKeys.SCHEMAS).forEach(this::schema);
+            config.get(RuleSettings.SCHEMAS).forEach(this::schema);
         } else if (config.get(key) instanceof List<?> items) {
             entry(1, name, items.stream().map(item -> value(item.toString())).collect(joining(", ", "[", "]")));
         } else {

@@ -12,10 +12,13 @@ import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.api.SchemaPage;
 import io.openwit.admin.console.rejects.RejectPages;
 import io.openwit.admin.console.tail.TailPage;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.process.ProcessSettings;
+import io.openwit.config.AdminSettings;
 import io.openwit.gateway.access.Tokens;
+import io.openwit.wal.ingest.IngestSettings;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -87,15 +90,15 @@ final class AdminComponent {
     void open(Credentials credentials, Optional<Tokens> clients, ClusterComponent cluster) throws CommandException {
         operators = credentials.ofOperators();
         AdminConfig config = AdminConfig.of(
-                wiring.get(ConfigKeys.ADMIN_BIND),
-                wiring.get(ConfigKeys.ADMIN_PORT),
-                wiring.get(ConfigKeys.PROMETHEUS))
-                .with(credentials.ofScrapers(), wiring.tls().door(ConfigKeys.ADMIN_TLS))
+                wiring.get(AdminSettings.ADMIN_BIND),
+                wiring.get(AdminSettings.ADMIN_PORT),
+                wiring.get(ProcessSettings.PROMETHEUS))
+                .with(credentials.ofScrapers(), wiring.tls().door(AdminSettings.ADMIN_TLS))
                 .withHosts(hosts());
         AdminServer opening = AdminServer.ofStartingNode(
                 config, api(credentials, clients, cluster), wiring.telemetry(), wiring.virtualThreads());
         server = Optional.of(opening);
-        wiring.doors().open("admin", ConfigKeys.ADMIN_PORT, config.bind(), config.port(), () -> {
+        wiring.doors().open("admin", AdminSettings.ADMIN_PORT, config.bind(), config.port(), () -> {
             opening.start();
             return opening.port();
         });
@@ -131,9 +134,9 @@ final class AdminComponent {
     }
 
     private Set<String> hosts() {
-        Set<String> hosts = new HashSet<>(wiring.get(ConfigKeys.ADMIN_ALLOWED_HOSTS));
-        hosts.add(wiring.get(ConfigKeys.ADMIN_BIND));
-        hosts.add(wiring.get(ConfigKeys.NODE_ID_KEY).value());
+        Set<String> hosts = new HashSet<>(wiring.get(AdminSettings.ADMIN_ALLOWED_HOSTS));
+        hosts.add(wiring.get(AdminSettings.ADMIN_BIND));
+        hosts.add(wiring.get(NodeSettings.NODE_ID_KEY).value());
         return hosts;
     }
 
@@ -147,9 +150,9 @@ final class AdminComponent {
                 state == MemberState.READY,
                 state.label(),
                 cluster.drain().explain(),
-                wiring.get(ConfigKeys.NODE_ID_KEY).value(),
+                wiring.get(NodeSettings.NODE_ID_KEY).value(),
                 wiring.role().label(),
                 wiring.doors().addresses(),
-                wiring.get(ConfigKeys.WAL_SYNC));
+                wiring.get(IngestSettings.WAL_SYNC));
     }
 }

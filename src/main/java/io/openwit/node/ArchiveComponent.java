@@ -6,15 +6,16 @@ import io.openwit.admin.erase.ArchiveEraser;
 import io.openwit.admin.erase.Erasures;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Errands;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveIndex;
 import io.openwit.follower.archive.ArchiveScrub;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.bucket.Shipper;
 import io.openwit.follower.archive.bucket.ShipperConfig;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -55,7 +56,7 @@ final class ArchiveComponent {
     static Optional<ArchiveComponent> open(
             Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket)
             throws IOException {
-        if (!wiring.get(ConfigKeys.ARCHIVE_ENABLED)) {
+        if (!wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
             wal.followers().release(Archive.NAME);
             return Optional.empty();
         }
@@ -80,19 +81,19 @@ final class ArchiveComponent {
         long volume = Files.getFileStore(wiring.directory().path()).getTotalSpace();
         ArchiveConfig config = ArchiveConfig.at(directory, 1)
                 .withRetention(
-                        wiring.get(ConfigKeys.ARCHIVE_DAYS),
-                        wiring.get(ConfigKeys.ARCHIVE_MAX_BYTES).orElse(Math.max(1, volume / VOLUME_PARTS)))
+                        wiring.get(ArchiveSettings.ARCHIVE_DAYS),
+                        wiring.get(ArchiveSettings.ARCHIVE_MAX_BYTES).orElse(Math.max(1, volume / VOLUME_PARTS)))
                 .withLag(
-                        wiring.get(ConfigKeys.ARCHIVE_MAX_LAG).orElse(walBytes / 2),
-                        wiring.get(ConfigKeys.ARCHIVE_ON_LAG));
+                        wiring.get(ArchiveSettings.ARCHIVE_MAX_LAG).orElse(walBytes / 2),
+                        wiring.get(ArchiveSettings.ARCHIVE_ON_LAG));
         archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         shipper = bucket.map(this::shipper);
     }
 
     private Shipper shipper(ObjectStore store) {
         ShipperConfig config = new ShipperConfig(
-                directory, wiring.directory().resolve("tmp"), wiring.get(ConfigKeys.ARCHIVE_URL).orElseThrow(),
-                wiring.get(ConfigKeys.NODE_ID_KEY), wiring.get(ConfigKeys.ARCHIVE_DAYS),
+                directory, wiring.directory().resolve("tmp"), wiring.get(ArchiveSettings.ARCHIVE_URL).orElseThrow(),
+                wiring.get(NodeSettings.NODE_ID_KEY), wiring.get(ArchiveSettings.ARCHIVE_DAYS),
                 ShipperConfig.DEFAULT_PACK_BYTES);
         Shipper own = new Shipper(
                 config, store, new LostSectors(disk),
@@ -128,7 +129,7 @@ final class ArchiveComponent {
     }
 
     FollowerPart followerPart() {
-        boolean holdsWal = wiring.get(ConfigKeys.ARCHIVE_ON_LAG) == ArchiveConfig.OnLag.BACKPRESSURE;
+        boolean holdsWal = wiring.get(ArchiveSettings.ARCHIVE_ON_LAG) == ArchiveConfig.OnLag.BACKPRESSURE;
         return new FollowerPart(Archive.NAME, Kind.ARCHIVE, null, holdsWal);
     }
 

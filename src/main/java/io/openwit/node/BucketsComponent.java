@@ -9,14 +9,17 @@ import io.openwit.admin.erase.Erasures;
 import io.openwit.admin.erase.UsedBuckets;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.bucket.ShippedMarks;
+import io.openwit.storage.config.LakeSettings;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,9 +60,9 @@ final class BucketsComponent {
 
     private static ConfigKey<Optional<ObjectUrl>> keyOf(Kind kind) {
         return switch (kind) {
-            case LAKE -> ConfigKeys.LAKE_WAREHOUSE;
-            case COPY -> ConfigKeys.WAL_COPY_URL;
-            case ARCHIVE -> ConfigKeys.ARCHIVE_URL;
+            case LAKE -> LakeSettings.LAKE_WAREHOUSE;
+            case COPY -> IngestSettings.WAL_COPY_URL;
+            case ARCHIVE -> ArchiveSettings.ARCHIVE_URL;
         };
     }
 
@@ -96,7 +99,7 @@ final class BucketsComponent {
     void turnOn(Kind kind, ObjectStore store) {
         ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve(ErasureNotes.DIRECTORY + "/" + buckets.id());
         buckets.turnOn(
-                configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(ConfigKeys.NODE_ID_KEY)));
+                configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(NodeSettings.NODE_ID_KEY)));
     }
 
     /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.

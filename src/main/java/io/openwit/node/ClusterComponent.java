@@ -4,6 +4,7 @@ import io.openwit.admin.AdminApi;
 import io.openwit.admin.api.ArchiveSizes;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
@@ -12,7 +13,6 @@ import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
 import io.openwit.cluster.SecondNode;
 import io.openwit.cluster.control.ControlStore;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -50,7 +50,7 @@ final class ClusterComponent {
     ClusterComponent(Wiring wiring) throws CommandException, IOException {
         this.wiring = wiring;
         drain = new Drain(
-                wiring.get(ConfigKeys.NODE_ID_KEY),
+                wiring.get(NodeSettings.NODE_ID_KEY),
                 wiring.directory().resolve("drain"),
                 wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
                 wiring.clocks());
@@ -77,7 +77,7 @@ final class ClusterComponent {
     void refuseSecondNode() throws CommandException, InterruptedException {
         if (gossip.isPresent()) {
             SecondNode.check(
-                    gossip.get().awaitOthers(), wiring.get(ConfigKeys.NODE_ID_KEY), wiring.directory().path());
+                    gossip.get().awaitOthers(), wiring.get(NodeSettings.NODE_ID_KEY), wiring.directory().path());
         }
     }
 
@@ -132,7 +132,7 @@ final class ClusterComponent {
 
     /// The page for the admin port. Call this after [#follow].
     AdminApi.Cluster page() {
-        NodeId self = wiring.get(ConfigKeys.NODE_ID_KEY);
+        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
         ArchiveReader own = new ArchiveReader(new FileDisk(), wiring.directory().resolve("archive"));
         return new ClusterPage(
                 self, view, node -> outOfReach.test(node), drain, store, () -> wakeControl.run(),

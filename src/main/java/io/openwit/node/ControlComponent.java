@@ -1,10 +1,11 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.Thresholds;
-import io.openwit.config.ConfigKeys;
+import io.openwit.config.ClusterSettings;
 import java.time.Duration;
 
 /// The control plane in this process.
@@ -17,18 +18,18 @@ final class ControlComponent {
 
     /// @param epoch of this start of the node
     static ControlComponent start(Wiring wiring, ControlStore store, GossipComponent gossip, long epoch) {
-        String start = wiring.get(ConfigKeys.NODE_ID_KEY) + "." + epoch + "."
+        String start = wiring.get(NodeSettings.NODE_ID_KEY) + "." + epoch + "."
                 + Integer.toHexString(wiring.random().nextInt());
         ControlPlane plane = new ControlPlane(
                 start,
                 store,
                 gossip::view,
                 new Thresholds(
-                        wiring.get(ConfigKeys.QUEUE_WARNING),
-                        wiring.get(ConfigKeys.QUEUE_CRITICAL),
-                        wiring.get(ConfigKeys.MEMORY_PERCENT)),
+                        wiring.get(ClusterSettings.QUEUE_WARNING),
+                        wiring.get(ClusterSettings.QUEUE_CRITICAL),
+                        wiring.get(ClusterSettings.MEMORY_PERCENT)),
                 ControlPlane.LEASE,
-                Duration.ofSeconds(wiring.get(ConfigKeys.CONTROL_INTERVAL)),
+                Duration.ofSeconds(wiring.get(ClusterSettings.CONTROL_INTERVAL)),
                 wiring.clocks(),
                 wiring.telemetry());
         wiring.loops().start(LOOP, plane);

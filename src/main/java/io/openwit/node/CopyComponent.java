@@ -1,10 +1,10 @@
 package io.openwit.node;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.follower.copy.CopyFollower;
@@ -25,6 +25,7 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,7 +88,7 @@ final class CopyComponent {
     }
 
     private static ObjectUrl urlOf(Wiring wiring) {
-        return wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow().resolve(wiring.get(ConfigKeys.NODE_ID_KEY).value());
+        return wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow().resolve(wiring.get(NodeSettings.NODE_ID_KEY).value());
     }
 
     /// Lets a later start with the key begin at the backlog of that time.
@@ -144,7 +145,7 @@ final class CopyComponent {
         RollCall.Self self = new RollCall.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
         roll = new RollCall(around.store, self, wiring.clocks(), alarms);
-        Grace grace = new Grace(Duration.ofSeconds(wiring.get(ConfigKeys.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
+        Grace grace = new Grace(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
         sweeper = new CopySweeper(
                 around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
                 wiring.telemetry());

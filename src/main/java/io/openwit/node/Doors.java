@@ -1,8 +1,8 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.HostPort;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.LinkedHashMap;

@@ -10,12 +10,13 @@ import io.openwit.admin.erase.Neighbours;
 import io.openwit.admin.erase.QuarantineCheck;
 import io.openwit.admin.erase.StorageEraser;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.OutputEntry;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputSettings;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.erase.LakeErasure;
 import java.io.IOException;
@@ -78,14 +79,14 @@ final class ErasureComponent {
 
     AdminApi.Erasing pages() {
         Config whole = wiring.config().beforeIsolation();
-        List<String> outputs = whole.get(ConfigKeys.OUTPUTS).stream().map(OutputEntry::name).toList();
+        List<String> outputs = whole.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
         List<String> cutOff = new ArrayList<>();
         if (wiring.config().isIsolated() && wiring.role().hasIngest()) {
             FlightEndpoints.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
             GossipRules.listen(whole).ifPresent(_ -> cutOff.add("cluster"));
         }
         return new ErasurePages(
-                wiring.get(ConfigKeys.NODE_ID_KEY), erasures,
+                wiring.get(NodeSettings.NODE_ID_KEY), erasures,
                 new Neighbours(storage, List.copyOf(endpoints), outputs, cutOff));
     }
 

@@ -7,10 +7,15 @@ import io.openwit.admin.console.flow.FlowWatch;
 import io.openwit.admin.console.flow.HistoryPage;
 import io.openwit.admin.console.flow.NodesPage;
 import io.openwit.admin.console.flow.TenantsPage;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.Release;
-import io.openwit.config.ConfigKeys;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.gateway.Gateway;
+import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.limits.Quota;
 import java.time.Instant;
 import java.util.List;
@@ -58,11 +63,11 @@ final class FlowComponent {
         FlowPage.Facts facts = new FlowPage.Facts(
                 Release.version(),
                 started,
-                wiring.get(ConfigKeys.AUTHENTICATION),
-                wiring.get(ConfigKeys.KAFKA_BROKERS).filter(_ -> hasGateway && wiring.get(ConfigKeys.KAFKA_ENABLED)),
+                wiring.get(AccessSettings.AUTHENTICATION),
+                wiring.get(KafkaSettings.KAFKA_BROKERS).filter(_ -> hasGateway && wiring.get(DoorSettings.KAFKA_ENABLED)),
                 ingest.isPresent(),
                 hasGateway || ingest.isPresent(),
-                wiring.tls().door(ConfigKeys.HTTP_TLS).isPresent());
+                wiring.tls().door(HttpSettings.HTTP_TLS).isPresent());
         admin.show(AdminPath.FLOW, new FlowPage(watch, facts, () -> admin.status(cluster)));
         admin.show(AdminPath.FLOW_HISTORY, new HistoryPage(watch));
         admin.show(AdminPath.FLOW_NODES, new NodesPage(otherNodes(postgres), wiring.clocks()));
@@ -74,9 +79,9 @@ final class FlowComponent {
 
     /// An embedded Postgres has no other nodes.
     private NodesPage.Source otherNodes(Optional<MetadataComponent> postgres) {
-        return postgres.isEmpty() || wiring.get(ConfigKeys.POSTGRES).isEmpty()
+        return postgres.isEmpty() || wiring.get(PostgresSettings.POSTGRES).isEmpty()
                 ? List::of
-                : () -> postgres.get().backlogs().except(wiring.get(ConfigKeys.NODE_ID_KEY));
+                : () -> postgres.get().backlogs().except(wiring.get(NodeSettings.NODE_ID_KEY));
     }
 
     void stop() {

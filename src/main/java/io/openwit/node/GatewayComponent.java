@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.AccessWatch;
@@ -7,14 +8,15 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.ZeroSeries;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.ReloadedRules;
 import io.openwit.config.rules.RuleSections;
+import io.openwit.door.DoorSettings;
 import io.openwit.door.grpc.GrpcConfig;
+import io.openwit.door.grpc.GrpcSettings;
 import io.openwit.door.grpc.OtlpGrpcServer;
 import io.openwit.door.http.HttpConfig;
+import io.openwit.door.http.HttpSettings;
 import io.openwit.door.http.OtlpHttpServer;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Rejects;
@@ -94,8 +96,8 @@ final class GatewayComponent {
         for (int i = 0; i < workers.size(); i++) {
             wiring.loops().start("gateway-" + (i + 1), workers.get(i));
         }
-        grpc = wiring.get(ConfigKeys.GRPC_ENABLED) ? grpc() : null;
-        http = wiring.get(ConfigKeys.HTTP_ENABLED) ? http() : null;
+        grpc = wiring.get(DoorSettings.GRPC_ENABLED) ? grpc() : null;
+        http = wiring.get(DoorSettings.HTTP_ENABLED) ? http() : null;
     }
 
     /// Starts to watch the rules in the configuration file. A pipe such as `/dev/stdin` can be read only once, so it is
@@ -118,31 +120,31 @@ final class GatewayComponent {
     }
 
     private static int maxGrpcBytes(Wiring wiring) {
-        return Math.toIntExact(wiring.get(ConfigKeys.GRPC_MAX_MESSAGE));
+        return Math.toIntExact(wiring.get(GrpcSettings.GRPC_MAX_MESSAGE));
     }
 
     private static int maxHttpBytes(Wiring wiring) {
-        return wiring.get(ConfigKeys.HTTP_MAX_PAYLOAD_MB) << 20;
+        return wiring.get(HttpSettings.HTTP_MAX_PAYLOAD_MB) << 20;
     }
 
     private OtlpGrpcServer grpc() {
         GrpcConfig config = new GrpcConfig(
-                wiring.get(ConfigKeys.GRPC_BIND), wiring.get(ConfigKeys.GRPC_PORT), maxGrpcBytes(wiring),
-                wiring.get(ConfigKeys.GRPC_MAX_CONNECTIONS), wiring.tls().door(ConfigKeys.GRPC_TLS));
+                wiring.get(GrpcSettings.GRPC_BIND), wiring.get(GrpcSettings.GRPC_PORT), maxGrpcBytes(wiring),
+                wiring.get(GrpcSettings.GRPC_MAX_CONNECTIONS), wiring.tls().door(GrpcSettings.GRPC_TLS));
         return new OtlpGrpcServer(config, gateway, wiring.telemetry(), wiring.virtualThreads(), List.of());
     }
 
     private OtlpHttpServer http() {
-        Duration requestTimeout = Duration.ofMillis(wiring.get(ConfigKeys.HTTP_TIMEOUT_MS));
+        Duration requestTimeout = Duration.ofMillis(wiring.get(HttpSettings.HTTP_TIMEOUT_MS));
         HttpConfig config = new HttpConfig(
-                wiring.get(ConfigKeys.HTTP_BIND),
-                wiring.get(ConfigKeys.HTTP_PORT),
-                wiring.get(ConfigKeys.HTTP_MAX_REQUESTS),
+                wiring.get(HttpSettings.HTTP_BIND),
+                wiring.get(HttpSettings.HTTP_PORT),
+                wiring.get(HttpSettings.HTTP_MAX_REQUESTS),
                 requestTimeout,
                 GatewayLimits.idleTimeout(requestTimeout),
                 maxHttpBytes(wiring),
-                wiring.get(ConfigKeys.HTTP_ALLOWED_ORIGINS),
-                wiring.tls().door(ConfigKeys.HTTP_TLS));
+                wiring.get(HttpSettings.HTTP_ALLOWED_ORIGINS),
+                wiring.tls().door(HttpSettings.HTTP_TLS));
         return new OtlpHttpServer(config, gateway, wiring.telemetry(), wiring.clocks(), wiring.virtualThreads());
     }
 
@@ -153,8 +155,8 @@ final class GatewayComponent {
         }
         OtlpGrpcServer grpcServer = grpc;
         if (grpcServer != null) {
-            int port = wiring.get(ConfigKeys.GRPC_PORT);
-            wiring.doors().open("grpc", ConfigKeys.GRPC_PORT, wiring.get(ConfigKeys.GRPC_BIND), port, () -> {
+            int port = wiring.get(GrpcSettings.GRPC_PORT);
+            wiring.doors().open("grpc", GrpcSettings.GRPC_PORT, wiring.get(GrpcSettings.GRPC_BIND), port, () -> {
                 grpcServer.start();
                 return grpcServer.port();
             });
@@ -162,8 +164,8 @@ final class GatewayComponent {
         }
         OtlpHttpServer httpServer = http;
         if (httpServer != null) {
-            int port = wiring.get(ConfigKeys.HTTP_PORT);
-            wiring.doors().open("http", ConfigKeys.HTTP_PORT, wiring.get(ConfigKeys.HTTP_BIND), port, () -> {
+            int port = wiring.get(HttpSettings.HTTP_PORT);
+            wiring.doors().open("http", HttpSettings.HTTP_PORT, wiring.get(HttpSettings.HTTP_BIND), port, () -> {
                 httpServer.start();
                 return httpServer.port();
             });

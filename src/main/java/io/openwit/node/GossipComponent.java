@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.Stepper;
@@ -15,8 +16,7 @@ import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.gossip.GossipConfig;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.cluster.gossip.SharedSecret;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
+import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipRules;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,10 +72,10 @@ final class GossipComponent {
         HostPort advertised = GossipRules.advertised(wiring.config(), listen);
         GossipConfig config = new GossipConfig(
                 listen.host(), listen.port(), advertised.host(), advertised.port(),
-                wiring.get(ConfigKeys.GOSSIP_SEEDS).stream().map(HostPort::toString).toList());
+                wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList());
         Supplier<SharedSecret> secret = secret(wiring);
         AtomicReference<Membership> opened = new AtomicReference<>();
-        wiring.doors().open("gossip", ConfigKeys.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
+        wiring.doors().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
             Membership membership = Membership.open(
                     config, own.joining(), secret, wiring.clocks(), wiring.random(), wiring.telemetry(),
                     wiring.virtualThreads());
@@ -106,7 +106,7 @@ final class GossipComponent {
     }
 
     private static Supplier<SharedSecret> secret(Wiring wiring) throws CommandException {
-        Optional<Path> file = wiring.get(ConfigKeys.GOSSIP_SECRET);
+        Optional<Path> file = wiring.get(ClusterSettings.GOSSIP_SECRET);
         if (file.isEmpty()) {
             return () -> SharedSecret.NONE;
         }
@@ -129,7 +129,7 @@ final class GossipComponent {
             wiring.loops().start("gossip-secret", secret);
             return secret::current;
         } catch (MistakenFileException e) {
-            throw CommandException.usage(ConfigKeys.GOSSIP_SECRET.name() + ": " + e.getMessage(), e);
+            throw CommandException.usage(ClusterSettings.GOSSIP_SECRET.name() + ": " + e.getMessage(), e);
         }
     }
 

@@ -5,7 +5,7 @@ import io.openwit.admin.api.RefusedBatches;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
-import io.openwit.config.ConfigKeys;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.copy.CopyTarget;
 import io.openwit.follower.handoff.BatchDestinations;
 import io.openwit.follower.handoff.Destination;
@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.StorageDebt;
 import io.openwit.follower.handoff.StorageInside;
 import io.openwit.follower.handoff.flight.EpochNotice;
@@ -80,11 +81,11 @@ final class HandoffComponent {
         firstOwed = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
         destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
         history = earlier.orElse(EndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
-        if (earlier.isPresent() && (wiring.get(ConfigKeys.ARCHIVE_ENABLED) || disk.exists(archive))) {
+        if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
         letters = dead.openForStorage(new LetterRoute.Flight(
-                letter -> config(endpointOf(letter)), wiring.get(ConfigKeys.FLIGHT_GIVE_UP_AFTER), _ -> {}));
+                letter -> config(endpointOf(letter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER), _ -> {}));
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
@@ -163,12 +164,12 @@ final class HandoffComponent {
         return new HandoffConfig(
                 to.endpoint(),
                 target.tokenFile(),
-                wiring.get(ConfigKeys.FLIGHT_ACKNOWLEDGE),
-                wiring.get(ConfigKeys.FLIGHT_STREAM_BATCHES),
-                wiring.get(ConfigKeys.FLIGHT_MAX_IN_FLIGHT) / endpoints,
+                wiring.get(HandoffSettings.FLIGHT_ACKNOWLEDGE),
+                wiring.get(HandoffSettings.FLIGHT_STREAM_BATCHES),
+                wiring.get(HandoffSettings.FLIGHT_MAX_IN_FLIGHT) / endpoints,
                 HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
                 Handoff.MAX_WINDOW / endpoints,
-                wiring.get(ConfigKeys.FLIGHT_COMPRESSION),
+                wiring.get(HandoffSettings.FLIGHT_COMPRESSION),
                 wiring.tls().toStorage(),
                 inside,
                 Optional.empty());

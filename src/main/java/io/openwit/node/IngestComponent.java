@@ -12,6 +12,7 @@ import io.openwit.admin.erase.WalEraser;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.NodeId;
@@ -19,6 +20,7 @@ import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
@@ -26,10 +28,10 @@ import io.openwit.base.process.StopWatch;
 import io.openwit.cluster.Replacement;
 import io.openwit.cluster.StartEpoch;
 import io.openwit.cluster.SuccessorWatch;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.copy.AfterRecovery;
 import io.openwit.follower.copy.CopyFollower;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.loss.OutputLossWatch;
 import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.NodeStart;
@@ -40,9 +42,11 @@ import io.openwit.wal.Wal;
 import io.openwit.wal.backlog.FollowerBacklogs;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wal.ingest.IngestSettings;
 import io.openwit.wal.ingest.WalOpening;
 import io.openwit.wire.bulk.BulkServer;
 import io.openwit.wire.bulk.BulkServerConfig;
+import io.openwit.wire.bulk.BulkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,30 +162,30 @@ final class IngestComponent {
 
     /// The bytes of the volume that the WAL keeps free.
     static long reserveBytes(Wiring wiring) {
-        long segment = wiring.get(ConfigKeys.WAL_SEGMENT_BYTES);
-        return wiring.get(ConfigKeys.WAL_RESERVE_BYTES).orElse(2 * segment + Math.min(segment, LARGEST_GROUP_BYTES));
+        long segment = wiring.get(IngestSettings.WAL_SEGMENT_BYTES);
+        return wiring.get(IngestSettings.WAL_RESERVE_BYTES).orElse(2 * segment + Math.min(segment, LARGEST_GROUP_BYTES));
     }
 
     private static IngestConfig config(Wiring wiring) throws IOException {
         Path directory = wiring.directory().path();
         long volume = Files.getFileStore(directory).getTotalSpace();
-        long segment = wiring.get(ConfigKeys.WAL_SEGMENT_BYTES);
+        long segment = wiring.get(IngestSettings.WAL_SEGMENT_BYTES);
         Map<TenantId, Boolean> dedupOfTenant = new HashMap<>();
         wiring.config()
-                .all(ConfigKeys.DEDUP_TENANTS)
+                .all(IngestSettings.DEDUP_TENANTS)
                 .forEach((tenant, enabled) -> dedupOfTenant.put(new TenantId(tenant), enabled));
         return new IngestConfig(
                 directory,
-                wiring.get(ConfigKeys.NODE_ID_KEY),
+                wiring.get(NodeSettings.NODE_ID_KEY),
                 segment,
-                wiring.get(ConfigKeys.WAL_MAX_BYTES).orElse(Math.max(MIN_SEGMENTS * segment, volume / 2)),
+                wiring.get(IngestSettings.WAL_MAX_BYTES).orElse(Math.max(MIN_SEGMENTS * segment, volume / 2)),
                 reserveBytes(wiring),
-                wiring.get(ConfigKeys.WAL_SYNC),
-                wiring.get(ConfigKeys.DEDUP_ENABLED),
+                wiring.get(IngestSettings.WAL_SYNC),
+                wiring.get(IngestSettings.DEDUP_ENABLED),
                 dedupOfTenant,
-                Duration.ofSeconds(wiring.get(ConfigKeys.DEDUP_WINDOW_SECONDS)),
+                Duration.ofSeconds(wiring.get(IngestSettings.DEDUP_WINDOW_SECONDS)),
                 wiring.memory().dedupRows(),
-                Duration.ofSeconds(wiring.get(ConfigKeys.DEDUP_REQUEST_WINDOW_SECONDS)),
+                Duration.ofSeconds(wiring.get(IngestSettings.DEDUP_REQUEST_WINDOW_SECONDS)),
                 wiring.memory().dedupRequests(),
                 MAX_QUEUE_BYTES,
                 wiring.memory().tailBytes());
@@ -210,7 +214,7 @@ final class IngestComponent {
         letters = new LetterComponent(wiring, disk);
         outputs = new OutputsComponent(wiring, disk, node, config.maxBytes(), letters);
         followers.addAll(outputs.followers());
-        handoff = wiring.get(ConfigKeys.HANDOFF_ENABLED)
+        handoff = wiring.get(HandoffSettings.HANDOFF_ENABLED)
                 ? Optional.of(new HandoffComponent(wiring, disk, node, config.walDirectory(), target, letters))
                 : Optional.empty();
         handoff.ifPresent(storage -> followers.addAll(storage.followers()));
@@ -247,8 +251,8 @@ final class IngestComponent {
                         metadata.history(node.node(), node.epoch()), disk, wiring.clocks(),
                         wiring.telemetry().alarms()));
         bulk = new BulkServer(
-                BulkServerConfig.of(wiring.get(ConfigKeys.INGEST_BIND), wiring.get(ConfigKeys.INGEST_PORT))
-                        .withTls(wiring.tls().door(ConfigKeys.INGEST_TLS)),
+                BulkServerConfig.of(wiring.get(BulkSettings.INGEST_BIND), wiring.get(BulkSettings.INGEST_PORT))
+                        .withTls(wiring.tls().door(BulkSettings.INGEST_TLS)),
                 wal.node(),
                 node.fingerprintKey(),
                 node,
@@ -296,7 +300,7 @@ final class IngestComponent {
         loops.start("metastore", metastore);
         startLossWatches();
         // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
-        if (wiring.get(ConfigKeys.POSTGRES).isPresent() && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
+        if (wiring.get(PostgresSettings.POSTGRES).isPresent() && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
             LOG.warning("the node starts although Postgres has not confirmed its epoch yet");
         }
     }
@@ -388,7 +392,7 @@ final class IngestComponent {
     /// The followers for the console, in the order of their kinds.
     List<FollowerPart> followerParts() {
         List<FollowerPart> parts = new ArrayList<>();
-        wiring.get(ConfigKeys.WAL_COPY_URL)
+        wiring.get(IngestSettings.WAL_COPY_URL)
                 .ifPresent(url -> parts.add(new FollowerPart(CopyFollower.NAME, Kind.COPY, url.toString(), true)));
         handoff.ifPresent(storage -> storage.forEachEndpoint((to, _, follower) -> parts
                 .add(new FollowerPart(follower.name(), Kind.HANDOFF, to.endpoint().toString(), true))));
@@ -418,8 +422,8 @@ final class IngestComponent {
 
     /// Opens the door for gateways.
     void openDoor() throws CommandException {
-        String host = wiring.get(ConfigKeys.INGEST_BIND);
-        wiring.doors().open("bulk", ConfigKeys.INGEST_PORT, host, wiring.get(ConfigKeys.INGEST_PORT), () -> {
+        String host = wiring.get(BulkSettings.INGEST_BIND);
+        wiring.doors().open("bulk", BulkSettings.INGEST_PORT, host, wiring.get(BulkSettings.INGEST_PORT), () -> {
             bulk.start();
             return bulk.port();
         });

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
@@ -9,10 +10,9 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
 import io.openwit.cluster.ClusterRoutes;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
 import io.openwit.wire.bulk.BulkClient;
 import io.openwit.wire.bulk.BulkClientConfig;
+import io.openwit.wire.bulk.BulkSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
     /// Reads the token for ingest nodes. Its file is read again for each new stream, because an operator may have
     /// renewed it.
     private static Supplier<String> token(Wiring wiring) {
-        Optional<Path> file = wiring.get(ConfigKeys.GATEWAY_TOKEN_FILE);
+        Optional<Path> file = wiring.get(BulkSettings.GATEWAY_TOKEN_FILE);
         if (file.isEmpty()) {
             return () -> "";
         }
@@ -60,7 +60,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
                 return Files.readString(file.get()).strip();
             } catch (IOException e) {
                 throw new UncheckedIOException(
-                        ConfigKeys.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
+                        BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
             }
         };
     }

@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
@@ -10,12 +11,11 @@ import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.DirectConnection;
 import io.openwit.cluster.StandaloneRoutes;
 import io.openwit.cluster.control.Routing;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
 import io.openwit.config.rules.StandaloneRules;
 import io.openwit.gateway.Routes;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wire.bulk.BulkClient;
+import io.openwit.wire.bulk.BulkSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +92,7 @@ record IngestNodes(
     /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
     static IngestNodes open(Wiring wiring, Optional<Supplier<ClusterView>> cluster)
             throws CommandException, InterruptedException {
-        List<HostPort> listed = wiring.get(ConfigKeys.INGEST_NODES);
+        List<HostPort> listed = wiring.get(BulkSettings.INGEST_NODES);
         if (listed.isEmpty() && cluster.isEmpty()) {
             throw CommandException.usage("gateway.ingest_nodes is required, because this node belongs to no cluster");
         }

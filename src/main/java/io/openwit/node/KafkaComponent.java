@@ -4,15 +4,16 @@ import io.openwit.admin.AdminApi.KafkaPage;
 import io.openwit.admin.api.KafkaPages;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.ConfigKeys.OffsetReset;
 import io.openwit.config.rules.KafkaRules;
 import io.openwit.door.kafka.KafkaClient;
 import io.openwit.door.kafka.KafkaConfig;
 import io.openwit.door.kafka.KafkaFailure;
+import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.door.kafka.KafkaSettings.OffsetReset;
 import io.openwit.door.kafka.KafkaSource;
 import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Gateway;
+import io.openwit.gateway.GatewaySettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,12 +42,12 @@ public final class KafkaComponent {
         List<TopicRule> topics = KafkaRules.topics(wiring.config());
         Map<String, String> properties = KafkaRules.properties(wiring.config());
         try {
-            KafkaClient client = wiring.get(ConfigKeys.KAFKA_CLIENT).open(properties, topics);
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
             source = new KafkaSource(
                     new KafkaConfig(
                             topics,
-                            wiring.get(ConfigKeys.KAFKA_OFFSET_RESET) == OffsetReset.EARLIEST,
-                            wiring.get(ConfigKeys.BUFFER_BYTES) / BUFFER_SHARE,
+                            wiring.get(KafkaSettings.KAFKA_OFFSET_RESET) == OffsetReset.EARLIEST,
+                            wiring.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE,
                             KafkaRules.commitInterval(properties)),
                     client,
                     gateway,

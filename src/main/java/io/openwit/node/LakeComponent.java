@@ -1,10 +1,11 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.MaintainedBy;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.storage.config.LakeSettings;
+import io.openwit.storage.config.MaintainedBy;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Committer;
 import io.openwit.storage.lake.Lake;
@@ -46,7 +47,7 @@ final class LakeComponent {
         this.wiring = wiring;
         LakeConfig config = LakeRules.lake(wiring.config());
         lake = Lake.open(
-                wiring.get(ConfigKeys.NODE_ID_KEY), config, objects.open(ConfigKeys.LAKE_WAREHOUSE),
+                wiring.get(NodeSettings.NODE_ID_KEY), config, objects.open(LakeSettings.LAKE_WAREHOUSE),
                 metadata.database(), wiring.clocks());
         ledger = new PostgresLedger(metadata.database(), config.toString());
         if (!metadata.isStarting()) {
@@ -97,7 +98,7 @@ final class LakeComponent {
     /// @return ends the maintenance; the caller runs it before the store is closed
     Runnable maintainWith(Store store, ErasureComponent erasure) {
         Maintenance maintenance = new Maintenance(
-                lake, oldClaims, store, wiring.get(ConfigKeys.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL,
+                lake, oldClaims, store, wiring.get(LakeSettings.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL,
                 committer::holdsLease, wiring.random());
         Rewriter rewriter = new Rewriter(
                 lake, committer, store, new SqlRowRemoval(store.layout.disk(), store.layout.temporary()),

@@ -6,11 +6,13 @@ import io.openwit.admin.api.RefusedBatches;
 import io.openwit.admin.erase.BatchLetterEraser;
 import io.openwit.admin.erase.Eraser;
 import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.LetterSettings;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Erased;
-import io.openwit.config.ConfigKeys;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.FailedBatch;
 import io.openwit.follower.output.OutputDirectory;
+import io.openwit.follower.output.OutputSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,8 +46,8 @@ final class LetterComponent {
     LetterComponent(Wiring wiring, Disk disk) {
         this.wiring = wiring;
         this.disk = disk;
-        int senders = wiring.get(ConfigKeys.OUTPUTS).size() + (wiring.get(ConfigKeys.HANDOFF_ENABLED) ? 1 : 0);
-        maxBytes = wiring.get(ConfigKeys.DEADLETTER_MAX_BYTES) / BATCHES_SHARE / Math.max(1, senders);
+        int senders = wiring.get(OutputSettings.OUTPUTS).size() + (wiring.get(HandoffSettings.HANDOFF_ENABLED) ? 1 : 0);
+        maxBytes = wiring.get(LetterSettings.DEADLETTER_MAX_BYTES) / BATCHES_SHARE / Math.max(1, senders);
     }
 
     RefusedBatches openForStorage(LetterRoute route) throws IOException {

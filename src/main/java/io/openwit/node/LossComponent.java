@@ -3,9 +3,9 @@ package io.openwit.node;
 import io.openwit.admin.api.Credentials;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Stepper;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.SenderOptions;
 import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.flight.StorageLookup;
 import io.openwit.follower.loss.LossWatch;
 import io.openwit.follower.loss.OwnArchive;
@@ -50,8 +50,8 @@ final class LossComponent {
             endpoints.add(new WatchedEndpoint(to, follower::doneBytes, lookup::ask));
         });
         OwnArchive archive = new OwnArchive(
-                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ConfigKeys.ARCHIVE_ENABLED),
-                wiring.get(ConfigKeys.ARCHIVE_URL).filter(_ -> wiring.get(ConfigKeys.ARCHIVE_ENABLED))
+                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
+                wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
                         .map(url -> url.resolve(node.node().value()).toString()));
         Optional<ArchiveTables> index =
                 metadata.isNew() ? Optional.empty() : Optional.of(metadata.archive(node.node(), node.epoch()));

@@ -5,11 +5,11 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.process.CommandException;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.ControlTables;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.PostgresRules;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.BatchFinder;
@@ -39,18 +39,18 @@ public final class MetadataComponent {
     /// Does not connect yet. An embedded Postgres starts at its first use, or at [#beginEmbedded].
     static MetadataComponent start(Wiring wiring) throws CommandException {
         long maxBytes = maxBytes(wiring);
-        if (wiring.config().isIsolated() && wiring.config().beforeIsolation().get(ConfigKeys.POSTGRES).isPresent()) {
+        if (wiring.config().isIsolated() && wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent()) {
             // An embedded Postgres would take the batches and the erasures that are owed to the external one.
             return new MetadataComponent(
                     wiring, null, MetadataDatabase.absent("the node runs with --isolated"), maxBytes);
         }
-        if (wiring.get(ConfigKeys.POSTGRES).isEmpty()) {
+        if (wiring.get(PostgresSettings.POSTGRES).isEmpty()) {
             MetadataStart embedded = new MetadataStart(wiring);
             return new MetadataComponent(wiring, embedded, embedded.database(), maxBytes);
         }
         try {
             MetadataDatabase database = new MetadataDatabase(
-                    PostgresRules.address(wiring.config()), wiring.get(ConfigKeys.POSTGRES_CONNECTIONS));
+                    PostgresRules.address(wiring.config()), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS));
             return new MetadataComponent(wiring, null, database, maxBytes);
         } catch (AddressException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
@@ -59,14 +59,14 @@ public final class MetadataComponent {
 
     static CommandException misconfigured(MetastoreConfigException e) {
         String message = String.valueOf(e.getMessage());
-        String key = ConfigKeys.POSTGRES.name();
+        String key = PostgresSettings.POSTGRES.name();
         return CommandException.usage(message.contains(key) ? message : key + ": " + message, e);
     }
 
     /// The limit for the table of batches. The default is a twentieth of the node's volume, even if Postgres runs
     /// elsewhere, because the size of that volume is not known.
     private static long maxBytes(Wiring wiring) throws CommandException {
-        Optional<Long> configured = wiring.get(ConfigKeys.METADATA_MAX_BYTES);
+        Optional<Long> configured = wiring.get(PostgresSettings.METADATA_MAX_BYTES);
         if (configured.isPresent()) {
             return configured.get();
         }
@@ -84,7 +84,7 @@ public final class MetadataComponent {
         this.wiring = wiring;
         this.embedded = embedded;
         this.database = database;
-        batches = new BatchTables(database, wiring.get(ConfigKeys.METADATA_DAYS), maxBytes);
+        batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
         queries = new StartQueries(database, wiring.telemetry().alarms());
         wiring.stopWatch().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),

@@ -1,14 +1,15 @@
 package io.openwit.node;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.PostgresPrograms;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Release;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.metastore.EpochNote;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ final class MetadataStart {
     MetadataStart(Wiring wiring) {
         this.wiring = wiring;
         directory = wiring.directory().resolve("postgres");
-        note = new EpochNote(new FileDisk(), directory, Release.version(), wiring.get(ConfigKeys.NODE_ID_KEY));
+        note = new EpochNote(new FileDisk(), directory, Release.version(), wiring.get(NodeSettings.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
     }
 
@@ -67,7 +68,7 @@ final class MetadataStart {
                     wiring.random());
             server = started;
             return prepared(
-                    new MetadataDatabase(started.connectionString(), wiring.get(ConfigKeys.POSTGRES_CONNECTIONS)));
+                    new MetadataDatabase(started.connectionString(), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
         } catch (IOException | MetastoreConfigException e) {
             String why = "the embedded Postgres does not start: " + e.getMessage();
             failure = CommandException.failed(why, e);

@@ -4,19 +4,20 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.api.AuditFile;
 import io.openwit.admin.backup.Restore;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.DiskWatch;
 import io.openwit.base.process.Loops;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.StopSteps;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.StoredNodeId;
 import io.openwit.wire.columnar.codec.CompressionCodecs;
@@ -73,10 +74,10 @@ public final class NodeRuntime {
         SystemClocks clocks = new SystemClocks();
         ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, doors, stops);
         CompressionCodecs.checkInstalled();
-        DataDirectory directory = DataDirectory.open(config.get(ConfigKeys.DATA_DIR));
+        DataDirectory directory = DataDirectory.open(config.get(NodeSettings.DATA_DIR));
         stops.add("directory", directory::close);
         Restore.prepare(new FileDisk(), directory.path());
-        StoredNodeId.write(directory.path(), config.get(ConfigKeys.NODE_ID_KEY));
+        StoredNodeId.write(directory.path(), config.get(NodeSettings.NODE_ID_KEY));
         Telemetry counting = new Telemetry(clocks, OpenTelemetry.noop());
         telemetry = counting;
         MemoryPlan memory = MemoryPlan.ofProcess(config);
@@ -114,7 +115,7 @@ public final class NodeRuntime {
         followerLag = startup.followerLag();
         postgres = startup.postgres();
         LOG.log(Level.INFO, "node ready: node={0} role={1} directory={2} doors={3}", new Object[] {
-            config.get(ConfigKeys.NODE_ID_KEY), wiring.role().label(), directory.path(), doors.addresses()
+            config.get(NodeSettings.NODE_ID_KEY), wiring.role().label(), directory.path(), doors.addresses()
         });
     }
 
@@ -131,8 +132,8 @@ public final class NodeRuntime {
     /// The time of the stop begins after the goodbyes, and so after `shutdown.delay_ms`.
     private StopWatch watchStop(SystemClocks clocks, Telemetry counting) {
         StopWatch watch = new StopWatch(
-                Duration.ofMillis(config.get(ConfigKeys.SHUTDOWN_MS)),
-                Duration.ofMillis(config.get(ConfigKeys.SHUTDOWN_STALL_MS)),
+                Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_MS)),
+                Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_STALL_MS)),
                 clocks);
         Loops own = new Loops(counting, LOOP_PAUSE);
         goodbyes.add("stop watch", () -> {

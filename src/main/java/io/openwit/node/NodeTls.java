@@ -1,5 +1,6 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.reload.MistakenFileException;
@@ -8,10 +9,13 @@ import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.TlsKeys;
+import io.openwit.base.tls.TlsKeys;
 import io.openwit.config.rules.TlsRules;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.gateway.access.AccessSettings;
+import io.openwit.wire.bulk.BulkSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -35,10 +39,10 @@ record NodeTls(
                 doors.put(door, certificates.server(TlsRules.files(config, door), clients(config, door)));
             }
             Optional<ClientTls> toIngestNodes = TlsRules.isToIngestNodes(config)
-                    ? Optional.of(certificates.client(TlsRules.files(config, ConfigKeys.GATEWAY_TLS)))
+                    ? Optional.of(certificates.client(TlsRules.files(config, BulkSettings.GATEWAY_TLS)))
                     : Optional.empty();
             Optional<ClientTls> toStorage = TlsRules.isToStorage(config)
-                    ? Optional.of(certificates.client(TlsRules.files(config, ConfigKeys.FLIGHT_TLS)))
+                    ? Optional.of(certificates.client(TlsRules.files(config, HandoffSettings.FLIGHT_TLS)))
                     : Optional.empty();
             return new NodeTls(certificates, doors, toIngestNodes, toStorage);
         } catch (MistakenFileException e) {
@@ -49,8 +53,8 @@ record NodeTls(
     /// Without authentication, a client of the OTLP doors has only its certificate to show. The other doors check each
     /// call, so that they can also take tokens, and so that probes of `/health` need neither.
     private static ClientCertificates clients(Config config, TlsKeys door) {
-        boolean isForClients = door == ConfigKeys.GRPC_TLS || door == ConfigKeys.HTTP_TLS;
-        return isForClients && !config.get(ConfigKeys.AUTHENTICATION)
+        boolean isForClients = door == GrpcSettings.GRPC_TLS || door == HttpSettings.HTTP_TLS;
+        return isForClients && !config.get(AccessSettings.AUTHENTICATION)
                 ? ClientCertificates.DEMANDED
                 : ClientCertificates.ASKED;
     }

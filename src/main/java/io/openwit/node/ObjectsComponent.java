@@ -1,12 +1,12 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.LakeRules;
 import java.io.IOException;
 import java.util.Optional;
@@ -34,7 +34,7 @@ final class ObjectsComponent {
             store = new ObjectStores(LakeRules.buckets(wiring.config()), wiring.telemetry().metrics());
         }
         try {
-            store.probe(wiring.get(key).orElseThrow(), wiring.get(ConfigKeys.NODE_ID_KEY).toString());
+            store.probe(wiring.get(key).orElseThrow(), wiring.get(NodeSettings.NODE_ID_KEY).toString());
         } catch (ObjectsRefusedException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
         } catch (IOException e) {

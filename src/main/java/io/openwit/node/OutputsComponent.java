@@ -10,14 +10,15 @@ import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.Outputs;
 import io.openwit.config.rules.ReloadedHeaders;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.copy.CopyTarget;
 import io.openwit.follower.handoff.Backlog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.handoff.HandoffWire;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Skipping;
@@ -98,10 +99,10 @@ final class OutputsComponent {
             // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
             // rows.
             if (!wiring.config().isIsolated()) {
-                if (!wiring.get(ConfigKeys.HANDOFF_ENABLED)) {
+                if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
                     changes.releaseHandoff();
                 }
-                changes.apply(configs, wiring.get(ConfigKeys.ARCHIVE_ENABLED));
+                changes.apply(configs, wiring.get(ArchiveSettings.ARCHIVE_ENABLED));
             }
             for (OutputConfig config : configs) {
                 outputs.add(open(config));
@@ -177,7 +178,7 @@ final class OutputsComponent {
 
     private LetterRoute route(HandoffConfig flight, Optional<ClientTls> tls, Recipient.Output recipient) {
         return new LetterRoute.Flight(
-                _ -> flight.with(tls, flight.maxBatches()), wiring.get(ConfigKeys.FLIGHT_GIVE_UP_AFTER),
+                _ -> flight.with(tls, flight.maxBatches()), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
                 letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
     }
 
@@ -209,7 +210,7 @@ final class OutputsComponent {
             Path data = wiring.directory().path().toAbsolutePath();
             wiring.loops().start(
                     WATCH, new OutputWatch(
-                            directories, data, wiring.get(ConfigKeys.ARCHIVE_ENABLED), isRepaired, wiring.clocks(),
+                            directories, data, wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired, wiring.clocks(),
                             wiring.telemetry().alarms()));
         }
     }

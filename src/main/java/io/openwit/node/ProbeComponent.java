@@ -1,11 +1,11 @@
 package io.openwit.node;
 
 import io.openwit.admin.ProbeServer;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StopSteps;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
+import io.openwit.config.AdminSettings;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -20,12 +20,12 @@ final class ProbeComponent {
     /// Does nothing unless `admin.probes.enabled` is true.
     static void open(Config config, BooleanSupplier isReady, Clocks clocks, Doors doors, StopSteps stops)
             throws CommandException {
-        if (!config.get(ConfigKeys.PROBES_ENABLED)) {
+        if (!config.get(AdminSettings.PROBES_ENABLED)) {
             return;
         }
-        String host = config.get(ConfigKeys.PROBES_BIND);
-        int port = config.get(ConfigKeys.PROBES_PORT);
-        doors.open("probes", ConfigKeys.PROBES_PORT, host, port, () -> {
+        String host = config.get(AdminSettings.PROBES_BIND);
+        int port = config.get(AdminSettings.PROBES_PORT);
+        doors.open("probes", AdminSettings.PROBES_PORT, host, port, () -> {
             ProbeServer server = new ProbeServer(host, port, isReady, clocks);
             Thread thread = Thread.ofPlatform().name("probes").daemon().start(server);
             stops.add("probes", () -> stop(server, thread));

@@ -2,12 +2,12 @@ package io.openwit.node;
 
 import io.openwit.admin.erase.ErasureNotes;
 import io.openwit.base.disk.Disk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.copy.CopyPlace;
 import io.openwit.follower.copy.CopyRecovery;
 import io.openwit.follower.copy.CopyTarget;
@@ -16,6 +16,7 @@ import io.openwit.follower.handoff.AnsweredBatches;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ final class RecoveringNode implements CopyRecovery.Node, Closeable {
     @Override
     public BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException {
         return ErasureNotes.erasedBy(
-                wiring.get(ConfigKeys.NODE_ID_KEY), store, wiring.get(ConfigKeys.WAL_COPY_URL).orElseThrow());
+                wiring.get(NodeSettings.NODE_ID_KEY), store, wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow());
     }
 
     @Override

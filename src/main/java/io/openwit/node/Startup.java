@@ -8,13 +8,15 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.StopSteps;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.StartEpoch;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.door.DoorSettings;
 import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import java.io.IOException;
@@ -93,7 +95,7 @@ final class Startup {
     private void leave(ClusterComponent cluster) {
         cluster.announceStop();
         try {
-            Thread.sleep(wiring.get(ConfigKeys.SHUTDOWN_DELAY_MS));
+            Thread.sleep(wiring.get(ProcessSettings.SHUTDOWN_DELAY_MS));
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
@@ -250,7 +252,7 @@ final class Startup {
         HandoffComponent.Target target = new HandoffComponent.Target(
                 storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
                         .orElseGet(() -> FlightEndpoints.of(wiring.config())),
-                wiring.get(ConfigKeys.FLIGHT_TOKEN_FILE),
+                wiring.get(HandoffSettings.FLIGHT_TOKEN_FILE),
                 storage.map(StorageComponent::inside));
         Optional<ObjectStore> bucket = buckets.open(Bucket.Kind.ARCHIVE, objects);
         Optional<CopyComponent.Surroundings> ofCopy = buckets.open(Bucket.Kind.COPY, objects)
@@ -329,7 +331,7 @@ final class Startup {
             RefusedInput refused)
             throws CommandException {
         gateway.openDoors();
-        if (!wiring.get(ConfigKeys.KAFKA_ENABLED)) {
+        if (!wiring.get(DoorSettings.KAFKA_ENABLED)) {
             return Optional.empty();
         }
         Drain drain = cluster.drain();

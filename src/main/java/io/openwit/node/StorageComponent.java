@@ -5,6 +5,8 @@ import io.openwit.admin.api.ImportPages;
 import io.openwit.admin.api.RepairPage;
 import io.openwit.admin.api.SqlAnswers;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Stepper;
@@ -12,8 +14,6 @@ import io.openwit.base.model.Wakeup;
 import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
 import io.openwit.cluster.OtherStorage;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.RetentionRules;
@@ -24,6 +24,7 @@ import io.openwit.storage.StorageNode;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
@@ -70,18 +71,18 @@ final class StorageComponent {
     static StorageComponent start(
             Wiring wiring, Optional<Lake> lake, Optional<Predicate<String>> tokens, ErasureComponent erasure)
             throws IOException, CommandException {
-        HostPort bind = wiring.get(ConfigKeys.STORAGE_BIND);
+        HostPort bind = wiring.get(StorageSettings.STORAGE_BIND);
         StorageConfig config = StorageConfig.of(wiring.directory().resolve("storage"), bind.host(), bind.port())
                 .withFlush(
-                        Duration.ofSeconds(wiring.get(ConfigKeys.STORAGE_FLUSH_SECONDS)),
-                        wiring.get(ConfigKeys.STORAGE_FLUSH_ROWS))
+                        Duration.ofSeconds(wiring.get(StorageSettings.STORAGE_FLUSH_SECONDS)),
+                        wiring.get(StorageSettings.STORAGE_FLUSH_ROWS))
                 .withSql(
                         wiring.memory().sqlBytes(),
-                        wiring.get(ConfigKeys.STORAGE_SQL_THREADS),
-                        Duration.ofSeconds(wiring.get(ConfigKeys.STORAGE_SQL_TIMEOUT)),
-                        wiring.get(ConfigKeys.STORAGE_SQL_ROWS))
+                        wiring.get(StorageSettings.STORAGE_SQL_THREADS),
+                        Duration.ofSeconds(wiring.get(StorageSettings.STORAGE_SQL_TIMEOUT)),
+                        wiring.get(StorageSettings.STORAGE_SQL_ROWS))
                 .withRetention(retention(wiring))
-                .withTls(wiring.tls().door(ConfigKeys.STORAGE_TLS));
+                .withTls(wiring.tls().door(StorageSettings.STORAGE_TLS));
         if (lake.isPresent()) {
             HostPort at = LakeRules.advertised(wiring.config()).orElseGet(StorageComponent::ownAddress);
             config = config.withPeers(
@@ -102,7 +103,7 @@ final class StorageComponent {
         storage.lakeCache().ifPresent(cache -> wiring.loops().start("lake-cache", cache));
         storage.announcer().ifPresent(announcer -> wiring.loops().start("lake-announce", announcer));
         storage.startInside(component.streams);
-        wiring.doors().open("flight", ConfigKeys.STORAGE_BIND, bind.host(), bind.port(), () -> {
+        wiring.doors().open("flight", StorageSettings.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
@@ -121,9 +122,9 @@ final class StorageComponent {
     private static RetentionConfig retention(Wiring wiring) {
         return new RetentionConfig(
                 RetentionRules.days(wiring.config()),
-                wiring.get(ConfigKeys.STORAGE_MAX_BYTES).orElse(RetentionConfig.NO_LIMIT),
+                wiring.get(StorageSettings.STORAGE_MAX_BYTES).orElse(RetentionConfig.NO_LIMIT),
                 RetentionRules.maxBytesOfTenants(wiring.config()),
-                wiring.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() ? IngestComponent.reserveBytes(wiring) : 0);
+                wiring.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? IngestComponent.reserveBytes(wiring) : 0);
     }
 
     private StorageComponent(Wiring wiring, StorageNode storage) {
@@ -176,15 +177,15 @@ final class StorageComponent {
 
     /// The address of the storage, for other processes.
     FlightEndpoint endpoint() {
-        String host = wiring.get(ConfigKeys.STORAGE_BIND).host();
+        String host = wiring.get(StorageSettings.STORAGE_BIND).host();
         return new FlightEndpoint(
                 GossipRules.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
-                wiring.tls().door(ConfigKeys.STORAGE_TLS).isPresent());
+                wiring.tls().door(StorageSettings.STORAGE_TLS).isPresent());
     }
 
     /// @param members empty if this node belongs to no cluster
     SqlAnswers queries(Optional<Supplier<ClusterView>> members) {
-        OtherStorage others = new OtherStorage(wiring.get(ConfigKeys.NODE_ID_KEY), members, storage::otherEndpoints);
+        OtherStorage others = new OtherStorage(wiring.get(NodeSettings.NODE_ID_KEY), members, storage::otherEndpoints);
         return new SqlAnswers(storage.sql(), storage.lakeCache().isPresent() ? Optional::empty : others::warning);
     }
 

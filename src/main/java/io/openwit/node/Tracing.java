@@ -1,13 +1,14 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.SpanExport;
 import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.TracingRules;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,15 +24,15 @@ final class Tracing {
     /// @return empty if no endpoint is set
     /// @throws CommandException the file of the token or of the CAs has a mistake
     static Optional<SpanExport> open(Wiring wiring) throws CommandException {
-        Optional<String> endpoint = wiring.get(ConfigKeys.TRACING_ENDPOINT);
+        Optional<String> endpoint = wiring.get(ProcessSettings.TRACING_ENDPOINT);
         if (endpoint.isEmpty()) {
             return Optional.empty();
         }
         try {
             return Optional.of(new SpanExport(
                     new SpanExport.Backend(endpoint.get(), token(wiring), trust(wiring)),
-                    wiring.get(ConfigKeys.NODE_ID_KEY),
-                    wiring.get(ConfigKeys.TRACING_RATIO),
+                    wiring.get(NodeSettings.NODE_ID_KEY),
+                    wiring.get(ProcessSettings.TRACING_RATIO),
                     wiring.telemetry()));
         } catch (MistakenFileException e) {
             throw CommandException.usage("observability.tracing: " + e.getMessage(), e);
@@ -39,7 +40,7 @@ final class Tracing {
     }
 
     private static Optional<Supplier<String>> token(Wiring wiring) throws MistakenFileException {
-        Optional<Path> file = wiring.get(ConfigKeys.TRACING_TOKEN_FILE);
+        Optional<Path> file = wiring.get(ProcessSettings.TRACING_TOKEN_FILE);
         if (file.isEmpty()) {
             return Optional.empty();
         }

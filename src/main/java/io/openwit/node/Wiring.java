@@ -1,14 +1,14 @@
 package io.openwit.node;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.Role;
 import io.openwit.config.rules.MemoryPlan;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -42,7 +42,7 @@ record Wiring(
     }
 
     Role role() {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        return config.get(NodeSettings.DEPLOYMENT_ROLE);
     }
 
     /// A fast generator that is not thread-safe.

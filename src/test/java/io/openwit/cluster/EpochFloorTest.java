@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.config.Config;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;

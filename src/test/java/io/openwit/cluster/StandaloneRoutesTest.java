@@ -6,13 +6,13 @@ import static io.openwit.cluster.Sightings.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.HostPort;
 import io.openwit.wal.ManualClocks;
 import java.util.HashMap;
 import java.util.List;

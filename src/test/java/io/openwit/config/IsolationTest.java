@@ -3,6 +3,8 @@ package io.openwit.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +38,7 @@ class IsolationTest {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), content);
         Config whole = ConfigReader.read(Optional.of(file), overrides, _ -> null, _ -> List.of());
 
-        Config isolated = whole.isolated();
+        Config isolated = Isolation.of(whole);
 
         assertThat(isolated.differences(whole)).containsExactly(
                 "archive.url", "handoff.enabled", "handoff.flight.endpoints", "lake.warehouse", "outputs");

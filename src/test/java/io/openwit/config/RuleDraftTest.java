@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.gateway.rules.RuleSettings;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -52,7 +55,7 @@ class RuleDraftTest {
 
             Config again = RuleDraft.apply(RuleYaml.of(rules), config());
 
-            assertThat(rules.get(ConfigKeys.HASH)).containsExactly(text, "*");
+            assertThat(rules.get(RuleSettings.HASH)).containsExactly(text, "*");
             assertThat(again.differences(rules)).as(RuleYaml.of(rules)).isEmpty();
         }
     }

@@ -3,6 +3,8 @@ package io.openwit.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.base.keys.Config;
+import io.openwit.door.http.HttpSettings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +25,11 @@ class SettingVariablesTest {
                 Map.of("OPENWIT_ADMIN__PORT", "2\n", "OPENWIT_INGESTION__HTTP__PORT", "2"),
                 "ingestion.http.port=3");
 
-        assertThat(config.get(ConfigKeys.ADMIN_BIND)).isEqualTo("file");
-        assertThat(config.get(ConfigKeys.ADMIN_PORT)).isEqualTo(2);
-        assertThat(config.where(ConfigKeys.ADMIN_PORT)).isEqualTo("OPENWIT_ADMIN__PORT: ");
-        assertThat(config.get(ConfigKeys.HTTP_PORT)).isEqualTo(3);
-        assertThat(config.withContent("admin.port: 4".getBytes(StandardCharsets.UTF_8)).get(ConfigKeys.ADMIN_PORT))
+        assertThat(config.get(AdminSettings.ADMIN_BIND)).isEqualTo("file");
+        assertThat(config.get(AdminSettings.ADMIN_PORT)).isEqualTo(2);
+        assertThat(config.where(AdminSettings.ADMIN_PORT)).isEqualTo("OPENWIT_ADMIN__PORT: ");
+        assertThat(config.get(HttpSettings.HTTP_PORT)).isEqualTo(3);
+        assertThat(config.withContent("admin.port: 4".getBytes(StandardCharsets.UTF_8)).get(AdminSettings.ADMIN_PORT))
                 .isEqualTo(2);
     }
 

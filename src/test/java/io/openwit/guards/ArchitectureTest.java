@@ -53,7 +53,7 @@ class ArchitectureTest {
             Map.entry("org.duckdb", List.of("storage.sql")),
             Map.entry("org.apache.parquet", List.of("storage.parquet")),
             Map.entry("org.eclipse.jetty", List.of("base.tls", "admin")),
-            Map.entry("org.snakeyaml", List.of("config")),
+            Map.entry("org.snakeyaml", List.of("base.keys")),
             Map.entry("picocli", List.of("cli")));
 
     private static final Set<String> EXCLUSIVE =

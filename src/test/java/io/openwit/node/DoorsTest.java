@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
+import io.openwit.config.AdminSettings;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -25,9 +28,9 @@ class DoorsTest {
 
     @Test
     void theReadyLineNamesTheDoorsInTheManualsOrderWithTheirRealPorts() throws CommandException {
-        doors.open("flight", ConfigKeys.STORAGE_BIND, "127.0.0.1", 0, () -> 9401);
-        doors.open("admin", ConfigKeys.ADMIN_PORT, "::1", 0, () -> 9600);
-        doors.open("grpc", ConfigKeys.GRPC_PORT, "127.0.0.1", 0, () -> 4317);
+        doors.open("flight", StorageSettings.STORAGE_BIND, "127.0.0.1", 0, () -> 9401);
+        doors.open("admin", AdminSettings.ADMIN_PORT, "::1", 0, () -> 9600);
+        doors.open("grpc", GrpcSettings.GRPC_PORT, "127.0.0.1", 0, () -> 4317);
 
         assertThat(doors.readyLine()).isEqualTo("ready grpc=127.0.0.1:4317 flight=127.0.0.1:9401 admin=[::1]:9600");
     }
@@ -38,7 +41,7 @@ class DoorsTest {
             taken.bind(new InetSocketAddress("127.0.0.1", 0));
             int port = taken.getLocalPort();
 
-            assertThatThrownBy(() -> doors.open("http", ConfigKeys.HTTP_PORT, "127.0.0.1", port, () -> {
+            assertThatThrownBy(() -> doors.open("http", HttpSettings.HTTP_PORT, "127.0.0.1", port, () -> {
                 try (ServerSocket second = new ServerSocket()) {
                     second.bind(taken.getLocalSocketAddress());
                     return port;
@@ -61,7 +64,7 @@ class DoorsTest {
 
             try {
                 assertThatThrownBy(() -> doors.open(
-                        "flight", ConfigKeys.STORAGE_BIND, "127.0.0.1", port, () -> server.start().getPort()))
+                        "flight", StorageSettings.STORAGE_BIND, "127.0.0.1", port, () -> server.start().getPort()))
                         .hasMessageContaining("127.0.0.1:" + port + " is in use by another process");
             } finally {
                 server.shutdownNow();
@@ -71,7 +74,7 @@ class DoorsTest {
 
     @Test
     void anAddressThatIsNotOursIsSaidSo() {
-        assertThatThrownBy(() -> doors.open("grpc", ConfigKeys.GRPC_PORT, "192.0.2.1", 4317, () -> {
+        assertThatThrownBy(() -> doors.open("grpc", GrpcSettings.GRPC_PORT, "192.0.2.1", 4317, () -> {
             throw new IOException("cannot", new BindException("Cannot assign requested address"));
         }))
                 .hasMessage("ingestion.grpc.port: cannot listen on 192.0.2.1:4317: Cannot assign requested address");

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
@@ -17,8 +19,6 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
-import io.openwit.config.Config;
-import io.openwit.config.HostPort;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.MemoryPlan;
 import java.io.IOException;

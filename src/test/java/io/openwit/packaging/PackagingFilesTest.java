@@ -3,10 +3,10 @@ package io.openwit.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.cli.Main;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
+import io.openwit.config.AdminSettings;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.faults.Command;
@@ -91,7 +91,7 @@ class PackagingFilesTest {
                 .at("/services/openwit/environment").propertyStream()
                 .collect(Collectors.toMap(Map.Entry::getKey, variable -> variable.getValue().asText()));
 
-        assertThat(configOfImage(variables).get(ConfigKeys.PROBES_ENABLED)).as("for the health check").isTrue();
+        assertThat(configOfImage(variables).get(AdminSettings.PROBES_ENABLED)).as("for the health check").isTrue();
     }
 
     private static Config configOfImage(Map<String, String> variables) throws ConfigException {

@@ -1,6 +1,7 @@
 package io.openwit.pipeline;
 
-import io.openwit.config.Config;
+import io.openwit.base.keys.Config;
+import io.openwit.config.Isolation;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -57,7 +58,7 @@ public final class NodeInJvm extends RunningNode {
             doors.putAll(captured.call(() -> {
                 Config config = ConfigRules.read(file, assignments(), Optional.of(role), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
-                runtime = new NodeRuntime(isIsolated ? config.isolated() : config, this::diskFailed);
+                runtime = new NodeRuntime(isIsolated ? Isolation.of(config) : config, this::diskFailed);
                 runtime.start();
                 return runtime.doors();
             }));

@@ -2,9 +2,9 @@ package io.openwit.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
-import io.openwit.config.Config;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.rules.ConfigRules;
 import java.io.IOException;

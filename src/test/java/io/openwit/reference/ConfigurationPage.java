@@ -3,9 +3,11 @@ package io.openwit.reference;
 import static io.openwit.reference.PageText.code;
 import static io.openwit.reference.PageText.plain;
 
-import io.openwit.config.ConfigKey;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.config.ConfigKeys;
-import io.openwit.config.OutputKeys;
+import io.openwit.follower.output.OutputKeys;
+import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,7 +51,7 @@ final class ConfigurationPage implements Page {
                         Collectors.toList()))
                 .forEach((section, keys) -> {
                     table(page.heading(2, section), keys);
-                    if (keys.contains(ConfigKeys.OUTPUTS)) {
+                    if (keys.contains(OutputSettings.OUTPUTS)) {
                         table(page.paragraph(ENTRIES), OutputKeys.all());
                     }
                 });
@@ -71,7 +73,7 @@ final class ConfigurationPage implements Page {
 
     /// The default as an operator would write it; empty if the key is not set, or if the default depends on the host.
     static <T> String defaultOf(ConfigKey<T> key) {
-        return key.isPattern() || key.equals(ConfigKeys.NODE_ID_KEY) ? ""
+        return key.isPattern() || key.equals(NodeSettings.NODE_ID_KEY) ? ""
                 : key.type().writer().apply(key.defaultValue());
     }
 }

@@ -1,8 +1,9 @@
 package io.openwit.reference;
 
-import io.openwit.config.ConfigKey;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.config.ConfigKeys;
-import io.openwit.config.OutputKeys;
+import io.openwit.follower.output.OutputKeys;
+import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +63,7 @@ final class ExampleConfiguration implements Page {
                 comment(yaml, indent, first.doc());
                 yaml.append(indent).append(name).append(": ").append(valueOf(first)).append('\n');
             }
-            if (first.equals(ConfigKeys.OUTPUTS)) {
+            if (first.equals(OutputSettings.OUTPUTS)) {
                 yaml.append(
                         "# The keys of an entry. It has either otlp or flight, and omits the keys that are \"\":\n");
                 section(yaml, OutputKeys.all(), "#   ", 0);

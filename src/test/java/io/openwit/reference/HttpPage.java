@@ -3,10 +3,12 @@ package io.openwit.reference;
 import static io.openwit.reference.PageText.code;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.HttpPath;
-import io.openwit.config.ConfigKey;
+import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
+import io.openwit.door.http.HttpSettings;
 import io.openwit.door.http.OtlpPath;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,10 +44,10 @@ final class HttpPage implements Page {
                                 An unknown path gets 404, and another method 405.
                                 """)
                 .heading(2, "OTLP over HTTP")
-                .paragraph("Port " + port(ConfigKeys.HTTP_PORT.name()) + ", on the roles standalone and gateway.");
+                .paragraph("Port " + port(HttpSettings.HTTP_PORT.name()) + ", on the roles standalone and gateway.");
         describe(page, otlp);
         page.heading(2, "The admin port")
-                .paragraph("Port " + port(ConfigKeys.ADMIN_PORT.name()) + ", on every role.\n"
+                .paragraph("Port " + port(AdminSettings.ADMIN_PORT.name()) + ", on every role.\n"
                         + """
                                 An *operator* is a client with the token of `admin.token_file`.
                                 Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.

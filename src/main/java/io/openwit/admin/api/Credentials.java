@@ -3,25 +3,29 @@ package io.openwit.admin.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
+import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
+import io.openwit.config.AdminSettings;
 import io.openwit.config.rules.TlsRules;
 import io.openwit.config.rules.TokenRules;
 import io.openwit.config.rules.TokensFileParser;
+import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.PresentedToken;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenFile;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wire.bulk.BulkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,9 +72,9 @@ public final class Credentials {
     ///
     /// @throws CommandException the tokens file has a mistake
     public Optional<Tokens> ofClients() throws CommandException {
-        Optional<Path> file = config.get(ConfigKeys.TOKENS_FILE);
-        return config.get(ConfigKeys.AUTHENTICATION) && file.isPresent()
-                ? Optional.of(watch(ConfigKeys.TOKENS_FILE, file.get()))
+        Optional<Path> file = config.get(AccessSettings.TOKENS_FILE);
+        return config.get(AccessSettings.AUTHENTICATION) && file.isPresent()
+                ? Optional.of(watch(AccessSettings.TOKENS_FILE, file.get()))
                 : Optional.empty();
     }
 
@@ -79,7 +83,7 @@ public final class Credentials {
     /// @throws CommandException the tokens file has a mistake
     public Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
         return TokenRules.hasQuotas(config)
-                ? watch(ConfigKeys.TOKENS_FILE, config.get(ConfigKeys.TOKENS_FILE).orElseThrow())::quotas
+                ? watch(AccessSettings.TOKENS_FILE, config.get(AccessSettings.TOKENS_FILE).orElseThrow())::quotas
                 : Map::of;
     }
 
@@ -88,13 +92,13 @@ public final class Credentials {
     ///
     /// @throws CommandException the tokens file has a mistake
     public Predicate<String> ofGateways() throws CommandException {
-        Optional<Path> file = config.get(ConfigKeys.INGEST_TOKENS);
+        Optional<Path> file = config.get(BulkSettings.INGEST_TOKENS);
         if (file.isPresent()) {
-            Tokens tokens = watch(ConfigKeys.INGEST_TOKENS, file.get());
+            Tokens tokens = watch(BulkSettings.INGEST_TOKENS, file.get());
             return presented -> tokens.find(presented).isPresent();
         }
-        boolean anybody = !config.get(ConfigKeys.AUTHENTICATION)
-                && !TlsRules.takesCertificates(config, ConfigKeys.INGEST_TLS);
+        boolean anybody = !config.get(AccessSettings.AUTHENTICATION)
+                && !TlsRules.takesCertificates(config, BulkSettings.INGEST_TLS);
         return _ -> anybody;
     }
 
@@ -103,14 +107,14 @@ public final class Credentials {
     /// @param own the token of [#drawOwn]
     /// @throws CommandException the tokens file has a mistake
     public Optional<Predicate<String>> ofSenders(Optional<String> own) throws CommandException {
-        Optional<Path> file = config.get(ConfigKeys.STORAGE_TOKENS);
+        Optional<Path> file = config.get(StorageSettings.STORAGE_TOKENS);
         if (file.isEmpty() && own.isEmpty()) {
-            return TlsRules.takesCertificates(config, ConfigKeys.STORAGE_TLS)
+            return TlsRules.takesCertificates(config, StorageSettings.STORAGE_TLS)
                     ? Optional.of(_ -> false)
                     : Optional.empty();
         }
         Optional<Tokens> tokens = file.isPresent()
-                ? Optional.of(watch(ConfigKeys.STORAGE_TOKENS, file.get()))
+                ? Optional.of(watch(StorageSettings.STORAGE_TOKENS, file.get()))
                 : Optional.empty();
         return Optional.of(presented -> own.filter(token -> same(token, presented)).isPresent()
                 || tokens.flatMap(known -> known.find(presented)).isPresent());
@@ -123,8 +127,8 @@ public final class Credentials {
     /// Draws a token with which an operator can restore batches to the storage of this process. Each start draws a new
     /// one. Empty if the storage requires no token.
     public Optional<String> drawOwn() {
-        if (!config.get(ConfigKeys.AUTHENTICATION) && config.get(ConfigKeys.STORAGE_TOKENS).isEmpty()
-                && !TlsRules.takesCertificates(config, ConfigKeys.STORAGE_TLS)) {
+        if (!config.get(AccessSettings.AUTHENTICATION) && config.get(StorageSettings.STORAGE_TOKENS).isEmpty()
+                && !TlsRules.takesCertificates(config, StorageSettings.STORAGE_TLS)) {
             return Optional.empty();
         }
         byte[] secret = new byte[TOKEN_BYTES];
@@ -144,14 +148,14 @@ public final class Credentials {
     ///
     /// @throws CommandException the file cannot be read or is empty
     public Optional<Supplier<String>> ofScrapers() throws CommandException {
-        return token(ConfigKeys.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE);
+        return token(ProcessSettings.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE);
     }
 
     /// The token of operators; empty if there is none.
     ///
     /// @throws CommandException the file cannot be read or is empty
     public Optional<Supplier<String>> ofOperators() throws CommandException {
-        return token(ConfigKeys.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
+        return token(AdminSettings.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
     }
 
     private Optional<Supplier<String>> token(ConfigKey<Optional<Path>> key, String loop, Alarm alarm)
@@ -193,10 +197,10 @@ public final class Credentials {
             Function<String, @Nullable String> header) {
         if (clients.isEmpty()) {
             boolean isKnown = certificateName.isPresent()
-                    || !TlsRules.takesCertificates(config, ConfigKeys.ADMIN_TLS);
+                    || !TlsRules.takesCertificates(config, AdminSettings.ADMIN_TLS);
             return isKnown ? Optional.of(Viewer.EVERYTHING) : Optional.empty();
         }
-        PresentedToken presented = PresentedToken.in(header, config.get(ConfigKeys.TOKEN_HEADER));
+        PresentedToken presented = PresentedToken.in(header, config.get(AccessSettings.TOKEN_HEADER));
         if (presented != null) {
             if (operators.filter(token -> same(token.get(), presented.text())).isPresent()) {
                 return Optional.of(Viewer.EVERYTHING);

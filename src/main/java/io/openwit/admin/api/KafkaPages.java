@@ -2,8 +2,8 @@ package io.openwit.admin.api;
 
 import io.openwit.admin.AdminApi.BatchPage;
 import io.openwit.admin.AdminApi.KafkaPage;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.keys.Config;
+import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaStatus;
 import io.openwit.door.kafka.PartitionStatus;
 import java.util.LinkedHashMap;
@@ -17,8 +17,8 @@ public final class KafkaPages {
     public static KafkaPage of(Config config, KafkaStatus status) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("client", status.client());
-        fields.put("brokers", config.get(ConfigKeys.KAFKA_BROKERS).orElseThrow());
-        fields.put("group", config.get(ConfigKeys.KAFKA_GROUP_ID));
+        fields.put("brokers", config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow());
+        fields.put("group", config.get(KafkaSettings.KAFKA_GROUP_ID));
         String reading = status.partitions().isEmpty() ? "waiting" : "reading";
         fields.put("state", status.failure() != null ? "failing" : reading);
         fields.put("failure", status.failure());

@@ -4,14 +4,15 @@ import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kind;
 import io.openwit.base.deadletter.LetterQueue;
+import io.openwit.base.deadletter.LetterSettings;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.Loops;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.rules.KafkaRules;
+import io.openwit.door.DoorSettings;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Rejects;
@@ -55,13 +56,13 @@ public final class RefusedInput implements Rejects {
             throws IOException {
         this.clocks = clocks;
         this.loops = loops;
-        long maxBytes = config.get(ConfigKeys.DEADLETTER_MAX_BYTES) / SHARE;
+        long maxBytes = config.get(LetterSettings.DEADLETTER_MAX_BYTES) / SHARE;
         records = new InputLetters(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
         rows = new InputLetters(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
         recordsQueue = new LetterQueue(records, clocks, telemetry);
         rowsQueue = new LetterQueue(rows, clocks, telemetry);
         redrive = new InputRedrive(
-                config.get(ConfigKeys.KAFKA_ENABLED) ? KafkaRules.topics(config) : List.of());
+                config.get(DoorSettings.KAFKA_ENABLED) ? KafkaRules.topics(config) : List.of());
         loops.start(RECORDS_LOOP, recordsQueue);
         loops.start(ROWS_LOOP, rowsQueue);
         LongConsumer scrubbed = telemetry.metrics().deadLetterBytesScrubbed::inc;

@@ -4,13 +4,13 @@ import static io.openwit.cli.bench.BenchTable.format;
 import static java.util.Objects.requireNonNull;
 
 import com.sun.management.ThreadMXBean;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.config.ConfigException;
 import io.openwit.node.KafkaComponent;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.config.ConfigKeys;
+import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -44,7 +44,7 @@ final class SustainedBench {
         this.directory = directory;
         this.time = time;
         this.steady = steady;
-        maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(ConfigKeys.STORAGE_FLUSH_ROWS);
+        maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(StorageSettings.STORAGE_FLUSH_ROWS);
     }
 
     BenchTable run() throws IOException, InterruptedException {

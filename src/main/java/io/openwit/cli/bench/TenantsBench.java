@@ -2,6 +2,7 @@ package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
 
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.Latency;
@@ -9,7 +10,6 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.config.ConfigException;
 import io.openwit.gateway.access.Token;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,13 +7,13 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.process.Loops;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.wal.Follower;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// A single ingest node with one follower. It has the threads and the defaults of a real node, but no
 /// doors and no storage; [WholeNode] has those.
 public final class WalNode implements AutoCloseable {
-    static final long SEGMENT_BYTES = ConfigKeys.WAL_SEGMENT_BYTES.defaultValue();
+    static final long SEGMENT_BYTES = IngestSettings.WAL_SEGMENT_BYTES.defaultValue();
 
     private static final int DEDUP_ROWS = 1 << 23;
     private static final int DEDUP_REQUESTS = 1 << 22;
@@ -116,9 +116,9 @@ public final class WalNode implements AutoCloseable {
                 true,
                 dedup,
                 Map.of(),
-                Duration.ofSeconds(ConfigKeys.DEDUP_WINDOW_SECONDS.defaultValue()),
+                Duration.ofSeconds(IngestSettings.DEDUP_WINDOW_SECONDS.defaultValue()),
                 DEDUP_ROWS,
-                Duration.ofSeconds(ConfigKeys.DEDUP_REQUEST_WINDOW_SECONDS.defaultValue()),
+                Duration.ofSeconds(IngestSettings.DEDUP_REQUEST_WINDOW_SECONDS.defaultValue()),
                 DEDUP_REQUESTS,
                 QUEUE_BYTES,
                 IngestConfig.MAX_TAIL_BYTES);

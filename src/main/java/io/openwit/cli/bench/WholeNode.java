@@ -1,11 +1,11 @@
 package io.openwit.cli.bench;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;

@@ -10,7 +10,8 @@ import io.openwit.cli.load.Export;
 import io.openwit.cli.load.GrpcSender;
 import io.openwit.cli.load.HttpSender;
 import io.openwit.cli.load.Sender;
-import io.openwit.config.ConfigKeys;
+import io.openwit.gateway.access.AccessSettings;
+import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.wire.otlp.json.JsonTranscoder;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
@@ -80,7 +81,7 @@ public final class ShopTraffic implements AutoCloseable {
     public static List<String> settings(Path directory) throws IOException {
         Path quotas = Files.writeString(directory.resolve("quotas.yaml"), QUOTAS);
         return List.of(
-                ConfigKeys.TOKENS_FILE.name() + "=" + quotas, ConfigKeys.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
+                AccessSettings.TOKENS_FILE.name() + "=" + quotas, RuleSettings.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
     }
 
     /// Sends until the thread is interrupted. A slow node slows the traffic down.

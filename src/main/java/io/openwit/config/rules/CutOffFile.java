@@ -1,10 +1,10 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.DROP;
-import static io.openwit.config.ConfigKeys.HASH;
-import static io.openwit.config.ConfigKeys.NESTED;
+import static io.openwit.gateway.rules.RuleSettings.DROP;
+import static io.openwit.gateway.rules.RuleSettings.HASH;
+import static io.openwit.gateway.rules.RuleSettings.NESTED;
 
-import io.openwit.config.Config;
+import io.openwit.base.keys.Config;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;

@@ -1,14 +1,14 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
-import static io.openwit.config.ConfigKeys.FLIGHT_ENDPOINT;
-import static io.openwit.config.ConfigKeys.FLIGHT_ENDPOINTS;
-import static io.openwit.config.ConfigKeys.FLIGHT_TLS;
-import static io.openwit.config.ConfigKeys.HANDOFF_ENABLED;
+import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINT;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINTS;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.Role;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.Role;
 import io.openwit.follower.handoff.BatchDestinations;
 import io.openwit.follower.handoff.Destination;
 import java.util.ArrayList;

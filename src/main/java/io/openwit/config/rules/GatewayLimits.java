@@ -1,12 +1,18 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.model.RetentionDays;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.ConfigKeys.OnExcess;
-import io.openwit.config.Role;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
 import io.openwit.gateway.GatewayConfig;
+import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.access.AccessHeaders;
+import io.openwit.gateway.access.AccessSettings;
+import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RuleSettings.OnExcess;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.time.Duration;
 
@@ -23,28 +29,28 @@ public final class GatewayLimits {
 
     /// The limits of the gateway in this configuration.
     public static GatewayConfig of(Config config) {
-        int batchBytes = Math.toIntExact(config.get(ConfigKeys.BATCH_BYTES));
+        int batchBytes = Math.toIntExact(config.get(GatewaySettings.BATCH_BYTES));
         ReaderLimits limits = new ReaderLimits(
-                config.get(ConfigKeys.MAX_ATTRIBUTES),
-                Math.toIntExact(config.get(ConfigKeys.MAX_VALUE_BYTES)),
-                config.get(ConfigKeys.ON_EXCESS) == OnExcess.TRUNCATE,
-                nanos(config.get(ConfigKeys.MAX_PAST)),
-                nanos(config.get(ConfigKeys.MAX_FUTURE)),
+                config.get(RuleSettings.MAX_ATTRIBUTES),
+                Math.toIntExact(config.get(RuleSettings.MAX_VALUE_BYTES)),
+                config.get(RuleSettings.ON_EXCESS) == OnExcess.TRUNCATE,
+                nanos(config.get(RuleSettings.MAX_PAST)),
+                nanos(config.get(RuleSettings.MAX_FUTURE)),
                 batchBytes,
                 ReaderLimits.DEPTH);
         return new GatewayConfig(
-                config.get(ConfigKeys.BATCH_SIZE),
+                config.get(GatewaySettings.BATCH_SIZE),
                 batchBytes,
-                Duration.ofMillis(config.get(ConfigKeys.BATCH_TIMEOUT_MS)),
-                config.get(ConfigKeys.BUFFER_BYTES),
-                config.get(ConfigKeys.BUFFER_MESSAGES),
+                Duration.ofMillis(config.get(GatewaySettings.BATCH_TIMEOUT_MS)),
+                config.get(GatewaySettings.BUFFER_BYTES),
+                config.get(GatewaySettings.BUFFER_MESSAGES),
                 Math.toIntExact(largestRequest(config)),
                 Runtime.getRuntime().availableProcessors(),
                 GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
                 GatewayConfig.DEFAULT_MAX_OPEN_BYTES,
                 GatewayConfig.DEFAULT_SEND_ATTEMPTS,
                 GatewayConfig.DEFAULT_SEND_BACKOFF,
-                new AccessHeaders(config.get(ConfigKeys.TOKEN_HEADER), config.get(ConfigKeys.TENANT_HEADER)),
+                new AccessHeaders(config.get(AccessSettings.TOKEN_HEADER), config.get(AccessSettings.TENANT_HEADER)),
                 limits.withRetention(retention(config)));
     }
 
@@ -53,7 +59,7 @@ public final class GatewayLimits {
     /// the keys can only mean that of its cluster.
     private static RetentionDays retention(Config config) {
         boolean applies =
-                config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.GATEWAY || FlightEndpoints.isStorageInside(config);
+                config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.GATEWAY || FlightEndpoints.isStorageInside(config);
         return applies ? RetentionRules.days(config) : RetentionDays.UNLIMITED;
     }
 
@@ -65,10 +71,10 @@ public final class GatewayLimits {
     /// The largest request that any door accepts. If Kafka is read, the limits of closed doors count as well, because a
     /// record may be as large as any request.
     public static long largestRequest(Config config) {
-        boolean all = config.get(ConfigKeys.KAFKA_ENABLED);
-        long grpc = all || config.get(ConfigKeys.GRPC_ENABLED) ? config.get(ConfigKeys.GRPC_MAX_MESSAGE) : 1;
-        long http = all || config.get(ConfigKeys.HTTP_ENABLED)
-                ? (long) config.get(ConfigKeys.HTTP_MAX_PAYLOAD_MB) << 20
+        boolean all = config.get(DoorSettings.KAFKA_ENABLED);
+        long grpc = all || config.get(DoorSettings.GRPC_ENABLED) ? config.get(GrpcSettings.GRPC_MAX_MESSAGE) : 1;
+        long http = all || config.get(DoorSettings.HTTP_ENABLED)
+                ? (long) config.get(HttpSettings.HTTP_MAX_PAYLOAD_MB) << 20
                 : 1;
         return Math.max(grpc, http);
     }

@@ -1,18 +1,19 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.ADVERTISE;
-import static io.openwit.config.ConfigKeys.ALLOW_UNAUTHENTICATED;
-import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
-import static io.openwit.config.ConfigKeys.GOSSIP_LISTEN;
-import static io.openwit.config.ConfigKeys.GOSSIP_SECRET;
-import static io.openwit.config.ConfigKeys.GOSSIP_SEEDS;
-import static io.openwit.config.ConfigKeys.INGEST_NODES;
+import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.config.ClusterSettings.ADVERTISE;
+import static io.openwit.config.ClusterSettings.GOSSIP_LISTEN;
+import static io.openwit.config.ClusterSettings.GOSSIP_SECRET;
+import static io.openwit.config.ClusterSettings.GOSSIP_SEEDS;
+import static io.openwit.gateway.access.AccessSettings.ALLOW_UNAUTHENTICATED;
+import static io.openwit.wire.bulk.BulkSettings.INGEST_NODES;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
-import io.openwit.config.Role;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
+import io.openwit.base.postgres.PostgresSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -114,15 +115,15 @@ public final class GossipRules {
     /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a
     /// cluster that shares a Postgres.
     public static boolean canLead(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         return role == Role.CONTROL || role == Role.STANDALONE && sharesPostgres(config);
     }
 
     /// Whether the node belongs to a cluster, and has a Postgres that other nodes have as well.
     public static boolean sharesPostgres(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         return (role.hasIngest() || role == Role.CONTROL)
                 && listen(config).isPresent()
-                && config.get(ConfigKeys.POSTGRES).isPresent();
+                && config.get(PostgresSettings.POSTGRES).isPresent();
     }
 }

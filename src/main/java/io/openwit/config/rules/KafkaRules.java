@@ -1,9 +1,9 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
+import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.PayloadFormat;
 import io.openwit.door.kafka.TopicRule;
 import java.time.Duration;
@@ -53,10 +53,10 @@ public final class KafkaRules {
 
     /// The properties of the Kafka client, with those that have keys of their own.
     public static Map<String, String> properties(Config config) {
-        Map<String, String> all = new TreeMap<>(config.all(ConfigKeys.KAFKA_PROPERTIES));
+        Map<String, String> all = new TreeMap<>(config.all(KafkaSettings.KAFKA_PROPERTIES));
         all.putIfAbsent(COMMIT_INTERVAL, DEFAULT_COMMIT_MILLIS);
-        all.put("bootstrap.servers", config.get(ConfigKeys.KAFKA_BROKERS).orElseThrow());
-        all.put("group.id", config.get(ConfigKeys.KAFKA_GROUP_ID));
+        all.put("bootstrap.servers", config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow());
+        all.put("group.id", config.get(KafkaSettings.KAFKA_GROUP_ID));
         return all;
     }
 
@@ -72,7 +72,7 @@ public final class KafkaRules {
     /// @throws IllegalArgumentException a rule has a mistake; the message says which one
     public static List<TopicRule> topics(Config config) {
         List<TopicRule> rules = new ArrayList<>();
-        for (Map<String, String> fields : config.get(ConfigKeys.KAFKA_TOPICS)) {
+        for (Map<String, String> fields : config.get(KafkaSettings.KAFKA_TOPICS)) {
             String pattern = fields.getOrDefault("pattern", "");
             for (String field : fields.keySet()) {
                 if (!FIELDS.contains(field)) {

@@ -1,16 +1,23 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.objects.BucketConfig;
+import io.openwit.base.objects.ObjectSettings;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.postgres.PostgresSettings;
+import io.openwit.config.ClusterSettings;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.HostPort;
 import io.openwit.config.Overrides;
-import io.openwit.config.Role;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.storage.config.LakeSettings;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.lake.LakeConfig;
+import io.openwit.wal.ingest.IngestSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,10 +33,10 @@ public final class LakeRules {
 
     public static BucketConfig buckets(Config config) {
         return new BucketConfig(
-                config.get(ConfigKeys.OBJECTS_ENDPOINT),
-                config.get(ConfigKeys.OBJECTS_REGION),
-                config.get(ConfigKeys.OBJECTS_PATH_STYLE),
-                config.get(ConfigKeys.OBJECTS_CREDENTIALS));
+                config.get(ObjectSettings.OBJECTS_ENDPOINT),
+                config.get(ObjectSettings.OBJECTS_REGION),
+                config.get(ObjectSettings.OBJECTS_PATH_STYLE),
+                config.get(ObjectSettings.OBJECTS_CREDENTIALS));
     }
 
     /// Reads only the section `object_store`, for a command on a machine that lacks the other files of the node.
@@ -39,18 +46,18 @@ public final class LakeRules {
 
     /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
     public static boolean isOn(Config config) {
-        return config.get(ConfigKeys.LAKE_WAREHOUSE).isPresent() && FlightEndpoints.isStorageInside(config);
+        return config.get(LakeSettings.LAKE_WAREHOUSE).isPresent() && FlightEndpoints.isStorageInside(config);
     }
 
     /// The lake of a configuration that has a warehouse.
     public static LakeConfig lake(Config config) {
         return new LakeConfig(
-                config.get(ConfigKeys.LAKE_WAREHOUSE).orElseThrow(),
-                config.get(ConfigKeys.LAKE_NAMESPACE),
-                Duration.ofSeconds(config.get(ConfigKeys.LAKE_COMMIT_SECONDS)),
-                config.get(ConfigKeys.LAKE_QUERY_CACHE),
-                config.get(ConfigKeys.LAKE_CATALOG),
-                config.all(ConfigKeys.LAKE_CATALOG_PROPERTIES));
+                config.get(LakeSettings.LAKE_WAREHOUSE).orElseThrow(),
+                config.get(LakeSettings.LAKE_NAMESPACE),
+                Duration.ofSeconds(config.get(LakeSettings.LAKE_COMMIT_SECONDS)),
+                config.get(LakeSettings.LAKE_QUERY_CACHE),
+                config.get(LakeSettings.LAKE_CATALOG),
+                config.all(LakeSettings.LAKE_CATALOG_PROPERTIES));
     }
 
     /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.
@@ -58,10 +65,10 @@ public final class LakeRules {
     /// @return empty if the server listens on all addresses, and no key names one
     /// @throws IllegalArgumentException an address is neither HOST nor HOST:PORT
     public static Optional<HostPort> advertised(Config config) {
-        String bound = config.get(ConfigKeys.STORAGE_BIND).host();
-        return config.get(ConfigKeys.LAKE_ADVERTISE).map(GossipRules::hostAndPort)
+        String bound = config.get(StorageSettings.STORAGE_BIND).host();
+        return config.get(LakeSettings.LAKE_ADVERTISE).map(GossipRules::hostAndPort)
                 .or(() -> GossipRules.isAnyAddress(bound) ? Optional.empty() : Optional.of(new HostPort(bound, 0)))
-                .or(() -> config.get(ConfigKeys.ADVERTISE)
+                .or(() -> config.get(ClusterSettings.ADVERTISE)
                         .map(address -> new HostPort(GossipRules.hostAndPort(address).host(), 0)));
     }
 
@@ -72,24 +79,24 @@ public final class LakeRules {
                 throw new IllegalArgumentException("all addresses");
             }
         } catch (IllegalArgumentException _) {
-            ConfigKey<?> key = config.get(ConfigKeys.LAKE_ADVERTISE).isPresent()
-                    ? ConfigKeys.LAKE_ADVERTISE
-                    : ConfigKeys.ADVERTISE;
+            ConfigKey<?> key = config.get(LakeSettings.LAKE_ADVERTISE).isPresent()
+                    ? LakeSettings.LAKE_ADVERTISE
+                    : ClusterSettings.ADVERTISE;
             mistakes.add(config.where(key) + key.name() + " must be HOST or HOST:PORT of this machine");
         }
-        if (config.get(ConfigKeys.ARCHIVE_URL).isPresent() && !config.get(ConfigKeys.ARCHIVE_ENABLED)) {
-            mistakes.add(config.where(ConfigKeys.ARCHIVE_URL)
+        if (config.get(ArchiveSettings.ARCHIVE_URL).isPresent() && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
+            mistakes.add(config.where(ArchiveSettings.ARCHIVE_URL)
                     + "archive.url needs archive.enabled, because the node copies its own archive there");
         }
-        mistakes.addAll(sharedWithCopy(config, ConfigKeys.ARCHIVE_URL));
-        mistakes.addAll(sharedWithCopy(config, ConfigKeys.LAKE_WAREHOUSE));
-        if (!config.get(ConfigKeys.LAKE_NAMESPACE).matches(NAMESPACE)) {
-            mistakes.add(config.where(ConfigKeys.LAKE_NAMESPACE)
+        mistakes.addAll(sharedWithCopy(config, ArchiveSettings.ARCHIVE_URL));
+        mistakes.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
+        if (!config.get(LakeSettings.LAKE_NAMESPACE).matches(NAMESPACE)) {
+            mistakes.add(config.where(LakeSettings.LAKE_NAMESPACE)
                     + "lake.namespace may have only small letters, digits and _, and begins with no digit");
         }
-        if (isOn(config) && config.get(ConfigKeys.DEPLOYMENT_ROLE) == Role.STORAGE
-                && config.get(ConfigKeys.POSTGRES).isEmpty()) {
-            mistakes.add(config.where(ConfigKeys.LAKE_WAREHOUSE) + "lake.warehouse needs"
+        if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.STORAGE
+                && config.get(PostgresSettings.POSTGRES).isEmpty()) {
+            mistakes.add(config.where(LakeSettings.LAKE_WAREHOUSE) + "lake.warehouse needs"
                     + " metastore.postgres.connection_string for role storage, the same on all storage nodes");
         }
         if (isOn(config)) {
@@ -99,16 +106,16 @@ public final class LakeRules {
     }
 
     static Optional<String> warning(Config config) {
-        return config.get(ConfigKeys.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
-                .map(url -> config.where(ConfigKeys.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
+        return config.get(ObjectSettings.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
+                .map(url -> config.where(ObjectSettings.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
                         + url.getRawPath() + "; if that is the name of a bucket, remove it, or listings find nothing");
     }
 
     /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
     private static List<String> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
-        return config.get(ConfigKeys.WAL_COPY_URL).stream()
+        return config.get(IngestSettings.WAL_COPY_URL).stream()
                 .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
-                .map(copy -> config.where(ConfigKeys.WAL_COPY_URL) + "processing.wal.copy.url needs a directory of its"
+                .map(copy -> config.where(IngestSettings.WAL_COPY_URL) + "processing.wal.copy.url needs a directory of its"
                         + " own, such as " + copy.resolve("wal") + ", because " + copy + " also has " + other.name())
                 .toList();
     }
@@ -116,12 +123,12 @@ public final class LakeRules {
     private static List<String> sizeLimits(Config config) {
         String advice = " cannot apply to a lake: remove it, and limit the days with storage_node.retention.days";
         List<String> mistakes = new ArrayList<>();
-        if (config.get(ConfigKeys.STORAGE_MAX_BYTES).isPresent()) {
-            mistakes.add(config.where(ConfigKeys.STORAGE_MAX_BYTES) + ConfigKeys.STORAGE_MAX_BYTES.name() + advice);
+        if (config.get(StorageSettings.STORAGE_MAX_BYTES).isPresent()) {
+            mistakes.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name() + advice);
         }
         RetentionRules.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> mistakes.add(
-                config.where(ConfigKeys.STORAGE_TENANT_MAX_BYTES, tenant.value())
-                        + ConfigKeys.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value()) + advice));
+                config.where(StorageSettings.STORAGE_TENANT_MAX_BYTES, tenant.value())
+                        + StorageSettings.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value()) + advice));
         return mistakes;
     }
 }

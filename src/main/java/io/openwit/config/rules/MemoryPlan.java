@@ -1,12 +1,20 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.Role;
+import io.openwit.base.process.ProcessSettings;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.grpc.GrpcSettings;
 import io.openwit.door.grpc.OtlpGrpcServer;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.gateway.GatewaySettings;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.DedupWindow;
 import io.openwit.wal.ingest.IngestConfig;
+import io.openwit.wal.ingest.IngestSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -70,27 +78,27 @@ public record MemoryPlan(
     /// @param heapBytes largest size of the heap
     public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
         long ceiling = ceilingBytes(config, container);
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         boolean hasStorage = FlightEndpoints.isStorageInside(config);
         Map<String, Long> parts = new LinkedHashMap<>();
         parts.put("heap", heapBytes);
         parts.put("jvm", JVM_BYTES);
         parts.put("buffers", BUFFER_BYTES);
-        if (role.hasGateway() && config.get(ConfigKeys.GRPC_ENABLED)) {
-            parts.put("arriving", OtlpGrpcServer.maxArrivingBytes(config.get(ConfigKeys.GRPC_MAX_MESSAGE)));
+        if (role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED)) {
+            parts.put("arriving", OtlpGrpcServer.maxArrivingBytes(config.get(GrpcSettings.GRPC_MAX_MESSAGE)));
         }
-        if (role.hasGateway() && config.get(ConfigKeys.KAFKA_ENABLED)) {
+        if (role.hasGateway() && config.get(DoorSettings.KAFKA_ENABLED)) {
             parts.put("kafka", KAFKA_BYTES);
         }
-        if (role == Role.STANDALONE && config.get(ConfigKeys.POSTGRES).isEmpty()) {
+        if (role == Role.STANDALONE && config.get(PostgresSettings.POSTGRES).isEmpty()) {
             parts.put("postgres", POSTGRES_BYTES);
         }
-        long sql = config.get(ConfigKeys.STORAGE_SQL_MEMORY)
+        long sql = config.get(StorageSettings.STORAGE_SQL_MEMORY)
                 .orElse(Math.clamp(sharedBytes(config, container) / 4, LEAST_SQL_BYTES, USUAL_SQL_BYTES));
         if (hasStorage) {
             parts.put("sql", sql);
         }
-        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ConfigKeys.ARCHIVE_URL).isPresent()
+        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ArchiveSettings.ARCHIVE_URL).isPresent()
                 || copyBytes(config) > 0) {
             parts.put("lake", LAKE_BYTES);
         }
@@ -101,9 +109,9 @@ public record MemoryPlan(
         while (power > SMALLEST_WINDOW && windowBytes(1 << power, 1 << power - 1) > left) {
             power--;
         }
-        int rows = config.get(ConfigKeys.DEDUP_MAX_ENTRIES).orElse(1 << power);
-        int requests = config.get(ConfigKeys.DEDUP_MAX_REQUESTS).orElse(1 << power - 1);
-        if (role.hasIngest() && config.get(ConfigKeys.DEDUP_ENABLED)) {
+        int rows = config.get(IngestSettings.DEDUP_MAX_ENTRIES).orElse(1 << power);
+        int requests = config.get(IngestSettings.DEDUP_MAX_REQUESTS).orElse(1 << power - 1);
+        if (role.hasIngest() && config.get(IngestSettings.DEDUP_ENABLED)) {
             parts.put("dedup", windowBytes(rows, requests));
         }
         // The cache only saves time, so it takes nothing from the other parts.
@@ -123,8 +131,8 @@ public record MemoryPlan(
     /// @throws CommandException the heap is too small for the requests and the outputs that the configuration allows
     public static MemoryPlan ofProcess(Config config) throws CommandException {
         long heap = Runtime.getRuntime().maxMemory();
-        long requests = config.get(ConfigKeys.BUFFER_BYTES);
-        if (config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway() && requests > heap / 2) {
+        long requests = config.get(GatewaySettings.BUFFER_BYTES);
+        if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() && requests > heap / 2) {
             throw CommandException.usage("processing.buffer.max_size_bytes is " + requests
                     + " bytes, more than half of the heap of " + heap + " bytes: set at least -Xmx"
                     + requestHeap(requests) / MIB + "m in OPENWIT_JAVA_OPTS, or no -Xmx");
@@ -146,13 +154,13 @@ public record MemoryPlan(
     /// A default ceiling grows by what the outputs add to the heap, so that they take nothing from the other parts.
     private static long ceilingBytes(Config config, OptionalLong container) {
         long shared = sharedBytes(config, container);
-        boolean isDefault = config.get(ConfigKeys.MEMORY_GB).isEmpty() && container.isEmpty();
+        boolean isDefault = config.get(ProcessSettings.MEMORY_GB).isEmpty() && container.isEmpty();
         return shared + (isDefault ? plannedHeapBytes(config, container) - heapBytes(config, shared, 0) : 0);
     }
 
     /// The memory from which the shares of the parts are calculated.
     private static long sharedBytes(Config config, OptionalLong container) {
-        Optional<Integer> written = config.get(ConfigKeys.MEMORY_GB);
+        Optional<Integer> written = config.get(ProcessSettings.MEMORY_GB);
         if (written.isPresent()) {
             return written.get() * GIB;
         }
@@ -165,7 +173,7 @@ public record MemoryPlan(
 
     private static long copyBytes(Config config) {
         boolean isOn =
-                config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() && config.get(ConfigKeys.WAL_COPY_URL).isPresent();
+                config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && config.get(IngestSettings.WAL_COPY_URL).isPresent();
         return isOn ? COPY_HEAP_BYTES : 0;
     }
 
@@ -181,7 +189,7 @@ public record MemoryPlan(
     }
 
     private static long requestBytes(Config config) {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway() ? config.get(ConfigKeys.BUFFER_BYTES) : 0;
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() ? config.get(GatewaySettings.BUFFER_BYTES) : 0;
     }
 
     /// While the window for rows grows, it needs up to two ninths more for a moment.

@@ -1,12 +1,12 @@
 package io.openwit.config.rules;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.OutputEntry;
 import io.openwit.config.Overrides;
 import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public final class NamedOutput {
     }
 
     private static List<String> mistakes(Config config, String name) {
-        List<String> names = config.get(ConfigKeys.OUTPUTS).stream().map(OutputEntry::name).toList();
+        List<String> names = config.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
         return find(config, name)
                 .map(entry -> OutputRules.mistakes(config, entry))
                 .orElseGet(() -> List.of("the configuration has no output " + name
@@ -37,6 +37,6 @@ public final class NamedOutput {
     }
 
     private static Optional<OutputEntry> find(Config config, String name) {
-        return config.get(ConfigKeys.OUTPUTS).stream().filter(entry -> entry.name().equals(name)).findFirst();
+        return config.get(OutputSettings.OUTPUTS).stream().filter(entry -> entry.name().equals(name)).findFirst();
     }
 }

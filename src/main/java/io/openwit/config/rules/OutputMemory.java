@@ -1,9 +1,9 @@
 package io.openwit.config.rules;
 
-import io.openwit.config.Config;
-import io.openwit.config.OutputEntry;
-import io.openwit.config.OutputKeys;
+import io.openwit.base.keys.Config;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputKeys;
 import java.util.List;
 
 /// The part of the heap that the outputs of a node need when all their backends are slow.

@@ -1,31 +1,32 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.HANDOFF_ENABLED;
-import static io.openwit.config.OutputKeys.FLIGHT_ENDPOINT;
-import static io.openwit.config.OutputKeys.MAX_LAG;
-import static io.openwit.config.OutputKeys.ON_LAG;
-import static io.openwit.config.OutputKeys.OTLP_ACCESS;
-import static io.openwit.config.OutputKeys.OTLP_ENDPOINT;
-import static io.openwit.config.OutputKeys.OTLP_HEADERS;
-import static io.openwit.config.OutputKeys.OTLP_HEADERS_FILE;
-import static io.openwit.config.OutputKeys.OTLP_PROTOCOL;
+import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputKeys.ON_LAG;
+import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
-import io.openwit.config.OtlpAddress;
-import io.openwit.config.OtlpAddress.Scheme;
-import io.openwit.config.OutputEntry;
-import io.openwit.config.OutputHeaders;
-import io.openwit.config.TlsKeys;
+import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.otlp.HeaderForm;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.output.OtlpAddress;
+import io.openwit.follower.output.OtlpAddress.Scheme;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputHeaders;
+import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,7 @@ final class OutputRules {
     /// All mistakes in the outputs of this node, one line each.
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
-        if (config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
+        if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
             withoutHandoff(config, mistakes);
         }
         Outputs.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
@@ -77,7 +78,7 @@ final class OutputRules {
 
     private static void withoutHandoff(Config config, List<String> mistakes) {
         String place = config.where(HANDOFF_ENABLED) + "handoff.enabled is false, ";
-        if (config.get(ConfigKeys.OUTPUTS).isEmpty()) {
+        if (config.get(OutputSettings.OUTPUTS).isEmpty()) {
             mistakes.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
         }
         if (FlightEndpoints.areNamed(config)) {

@@ -1,23 +1,23 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.HANDOFF_ENABLED;
-import static io.openwit.config.OutputKeys.EXCLUDE;
-import static io.openwit.config.OutputKeys.MAX_LAG;
-import static io.openwit.config.OutputKeys.ON_LAG;
-import static io.openwit.config.OutputKeys.OTLP_ENDPOINT;
-import static io.openwit.config.OutputKeys.SIGNALS;
-import static io.openwit.config.OutputKeys.TENANTS;
+import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
+import static io.openwit.follower.output.OutputKeys.EXCLUDE;
+import static io.openwit.follower.output.OutputKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputKeys.ON_LAG;
+import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.SIGNALS;
+import static io.openwit.follower.output.OutputKeys.TENANTS;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.OtlpAddress;
-import io.openwit.config.OutputEntry;
 import io.openwit.config.RenameRules;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.output.OtlpAddress;
+import io.openwit.follower.output.OutputEntry;
 import io.openwit.wire.otlp.rules.Normalisation;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class OutputWarnings {
             if (entry.get(ON_LAG) != OnLag.GAP && entry.get(MAX_LAG).isPresent()) {
                 warnings.add(entry.where(MAX_LAG) + "max_lag_bytes has no effect without on_lag: gap");
             }
-            if (entry.get(ON_LAG) == OnLag.GAP && !config.get(ConfigKeys.ARCHIVE_ENABLED)) {
+            if (entry.get(ON_LAG) == OnLag.GAP && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
                 warnings.add(entry.where(ON_LAG)
                         + "on_lag is gap, and archive.enabled is false: the rows of a gap are lost for this output");
             }
@@ -100,6 +100,6 @@ final class OutputWarnings {
                 ? Optional.empty()
                 : Optional.of(config.where(HANDOFF_ENABLED) + "handoff.enabled is false, and no output takes "
                         + String.join(" or ", missed) + ": the node accepts these rows, and "
-                        + (config.get(ConfigKeys.ARCHIVE_ENABLED) ? "only the archive keeps them" : "discards them"));
+                        + (config.get(ArchiveSettings.ARCHIVE_ENABLED) ? "only the archive keeps them" : "discards them"));
     }
 }

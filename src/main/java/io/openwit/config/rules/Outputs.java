@@ -1,38 +1,34 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.OutputKeys.EXCLUDE;
-import static io.openwit.config.OutputKeys.FLIGHT_ACCESS;
-import static io.openwit.config.OutputKeys.FLIGHT_ACKNOWLEDGE;
-import static io.openwit.config.OutputKeys.FLIGHT_COMPRESSION;
-import static io.openwit.config.OutputKeys.FLIGHT_ENDPOINT;
-import static io.openwit.config.OutputKeys.FLIGHT_MAX_IN_FLIGHT;
-import static io.openwit.config.OutputKeys.FLIGHT_STREAM_BATCHES;
-import static io.openwit.config.OutputKeys.MAX_LAG;
-import static io.openwit.config.OutputKeys.MIN_SEVERITY;
-import static io.openwit.config.OutputKeys.ON_LAG;
-import static io.openwit.config.OutputKeys.OTLP_ACCESS;
-import static io.openwit.config.OutputKeys.OTLP_COMPRESSION;
-import static io.openwit.config.OutputKeys.OTLP_ENDPOINT;
-import static io.openwit.config.OutputKeys.OTLP_HEADERS;
-import static io.openwit.config.OutputKeys.OTLP_HEADERS_FILE;
-import static io.openwit.config.OutputKeys.OTLP_MAX_IN_FLIGHT;
-import static io.openwit.config.OutputKeys.OTLP_MAX_REQUEST;
-import static io.openwit.config.OutputKeys.OTLP_PROTOCOL;
-import static io.openwit.config.OutputKeys.OTLP_TIMEOUT;
-import static io.openwit.config.OutputKeys.SAMPLE;
-import static io.openwit.config.OutputKeys.SERVICES;
-import static io.openwit.config.OutputKeys.SIGNALS;
-import static io.openwit.config.OutputKeys.TENANTS;
+import static io.openwit.follower.output.OutputKeys.EXCLUDE;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_ACCESS;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_ACKNOWLEDGE;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_COMPRESSION;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_STREAM_BATCHES;
+import static io.openwit.follower.output.OutputKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputKeys.MIN_SEVERITY;
+import static io.openwit.follower.output.OutputKeys.ON_LAG;
+import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputKeys.OTLP_COMPRESSION;
+import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputKeys.OTLP_MAX_IN_FLIGHT;
+import static io.openwit.follower.output.OutputKeys.OTLP_MAX_REQUEST;
+import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
+import static io.openwit.follower.output.OutputKeys.OTLP_TIMEOUT;
+import static io.openwit.follower.output.OutputKeys.SAMPLE;
+import static io.openwit.follower.output.OutputKeys.SERVICES;
+import static io.openwit.follower.output.OutputKeys.SIGNALS;
+import static io.openwit.follower.output.OutputKeys.TENANTS;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.OtlpAddress;
-import io.openwit.config.OutputEntry;
-import io.openwit.config.OutputHeaders;
-import io.openwit.config.OutputKeys.Access;
-import io.openwit.config.TlsKeys;
+import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -44,8 +40,13 @@ import io.openwit.follower.handoff.select.RowCondition;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.handoff.select.ServiceNames;
 import io.openwit.follower.handoff.select.TraceSample;
+import io.openwit.follower.output.OtlpAddress;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputHeaders;
+import io.openwit.follower.output.OutputKeys.Access;
+import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,7 +70,7 @@ public final class Outputs {
         return entries(config).stream().map(Outputs::of).toList();
     }
 
-    /// The settings of one entry of [ConfigKeys#OUTPUTS], whatever the role.
+    /// The settings of one entry of [OutputSettings#OUTPUTS], whatever the role.
     ///
     /// @throws IllegalArgumentException its file with headers cannot be used; the message names the key
     public static OutputConfig of(OutputEntry entry) {
@@ -100,7 +101,7 @@ public final class Outputs {
 
     /// The entries that apply to this node. One file often serves all roles.
     static List<OutputEntry> entries(Config config) {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest() ? config.get(ConfigKeys.OUTPUTS) : List.of();
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? config.get(OutputSettings.OUTPUTS) : List.of();
     }
 
     static boolean isOtlp(OutputEntry entry) {

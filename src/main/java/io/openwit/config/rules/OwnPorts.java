@@ -1,9 +1,13 @@
 package io.openwit.config.rules;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.storage.config.StorageSettings;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.List;
@@ -18,19 +22,19 @@ final class OwnPorts {
 
     /// The key of the port at which this node takes rows, and to which the address leads; empty if there is none.
     static Optional<ConfigKey<?>> keyOf(Config config, HostPort to) {
-        if (config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway()) {
-            if (config.get(ConfigKeys.HTTP_ENABLED)
-                    && leadsTo(to, config.get(ConfigKeys.HTTP_BIND), config.get(ConfigKeys.HTTP_PORT))) {
-                return Optional.of(ConfigKeys.HTTP_PORT);
+        if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
+            if (config.get(DoorSettings.HTTP_ENABLED)
+                    && leadsTo(to, config.get(HttpSettings.HTTP_BIND), config.get(HttpSettings.HTTP_PORT))) {
+                return Optional.of(HttpSettings.HTTP_PORT);
             }
-            if (config.get(ConfigKeys.GRPC_ENABLED)
-                    && leadsTo(to, config.get(ConfigKeys.GRPC_BIND), config.get(ConfigKeys.GRPC_PORT))) {
-                return Optional.of(ConfigKeys.GRPC_PORT);
+            if (config.get(DoorSettings.GRPC_ENABLED)
+                    && leadsTo(to, config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT))) {
+                return Optional.of(GrpcSettings.GRPC_PORT);
             }
         }
-        HostPort storage = config.get(ConfigKeys.STORAGE_BIND);
+        HostPort storage = config.get(StorageSettings.STORAGE_BIND);
         return FlightEndpoints.isStorageInside(config) && leadsTo(to, storage.host(), storage.port())
-                ? Optional.of(ConfigKeys.STORAGE_BIND)
+                ? Optional.of(StorageSettings.STORAGE_BIND)
                 : Optional.empty();
     }
 

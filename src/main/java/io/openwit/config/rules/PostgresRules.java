@@ -1,14 +1,14 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
-import static io.openwit.config.ConfigKeys.POSTGRES;
-import static io.openwit.config.ConfigKeys.POSTGRES_EMBEDDED;
-import static io.openwit.config.ConfigKeys.POSTGRES_PASSWORD_FILE;
+import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.base.postgres.PostgresSettings.POSTGRES;
+import static io.openwit.base.postgres.PostgresSettings.POSTGRES_EMBEDDED;
+import static io.openwit.base.postgres.PostgresSettings.POSTGRES_PASSWORD_FILE;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.Role;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
-import io.openwit.config.Config;
-import io.openwit.config.Role;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,13 +1,13 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.YamlForm;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Empty;
+import io.openwit.base.keys.YamlValue.Field;
+import io.openwit.base.keys.YamlValue.Fields;
+import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.ValueType;
-import io.openwit.config.YamlForm;
-import io.openwit.config.YamlValue;
-import io.openwit.config.YamlValue.Empty;
-import io.openwit.config.YamlValue.Field;
-import io.openwit.config.YamlValue.Fields;
-import io.openwit.config.YamlValue.Text;
 import io.openwit.gateway.limits.Quota;
 import java.util.HashMap;
 import java.util.List;

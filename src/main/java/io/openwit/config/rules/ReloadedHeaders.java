@@ -1,16 +1,16 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.OutputKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.OutputEntry;
-import io.openwit.config.OutputHeaders;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputHeaders;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.openwit.config.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
 import io.openwit.config.rules.CutOffFile.Content;
 import io.openwit.gateway.rules.RuleBook;
 import java.nio.file.Path;

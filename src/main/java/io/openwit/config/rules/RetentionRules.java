@@ -1,13 +1,13 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.STORAGE_MAX_BYTES;
-import static io.openwit.config.ConfigKeys.STORAGE_RETENTION_DAYS;
-import static io.openwit.config.ConfigKeys.STORAGE_TENANT_DAYS;
-import static io.openwit.config.ConfigKeys.STORAGE_TENANT_MAX_BYTES;
+import static io.openwit.storage.config.StorageSettings.STORAGE_MAX_BYTES;
+import static io.openwit.storage.config.StorageSettings.STORAGE_RETENTION_DAYS;
+import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_DAYS;
+import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_MAX_BYTES;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.Config;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

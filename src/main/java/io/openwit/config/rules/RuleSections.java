@@ -1,19 +1,19 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.DROP;
-import static io.openwit.config.ConfigKeys.HASH;
-import static io.openwit.config.ConfigKeys.KEYS;
-import static io.openwit.config.ConfigKeys.NESTED;
-import static io.openwit.config.ConfigKeys.RENAME;
-import static io.openwit.config.ConfigKeys.SCHEMAS;
-import static io.openwit.config.ConfigKeys.SEMANTIC_CONVENTIONS;
-import static io.openwit.config.ConfigKeys.TYPE_CONFLICTS;
+import static io.openwit.gateway.rules.RuleSettings.DROP;
+import static io.openwit.gateway.rules.RuleSettings.HASH;
+import static io.openwit.gateway.rules.RuleSettings.KEYS;
+import static io.openwit.gateway.rules.RuleSettings.NESTED;
+import static io.openwit.gateway.rules.RuleSettings.RENAME;
+import static io.openwit.gateway.rules.RuleSettings.SCHEMAS;
+import static io.openwit.gateway.rules.RuleSettings.SEMANTIC_CONVENTIONS;
+import static io.openwit.gateway.rules.RuleSettings.TYPE_CONFLICTS;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys.OnConflict;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.config.RenameRules;
 import io.openwit.gateway.rules.RuleBook;
+import io.openwit.gateway.rules.RuleSettings.OnConflict;
 import io.openwit.gateway.rules.StableNames;
 import io.openwit.wire.otlp.rules.Normalisation;
 import java.util.ArrayList;

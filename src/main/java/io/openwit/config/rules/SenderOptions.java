@@ -1,10 +1,11 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKeys;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.storage.config.StorageSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,23 +22,23 @@ public final class SenderOptions {
         List<String> words = new ArrayList<>();
         if (FlightEndpoints.isStorageInside(config)) {
             add(words, "--token-file", ownToken);
-            if (TlsRules.isEnabled(config, ConfigKeys.STORAGE_TLS)) {
+            if (TlsRules.isEnabled(config, StorageSettings.STORAGE_TLS)) {
                 // The certificate need not name the address at which this machine reaches the port.
-                add(words, "--server-cert", TlsRules.files(config, ConfigKeys.STORAGE_TLS).certificate());
+                add(words, "--server-cert", TlsRules.files(config, StorageSettings.STORAGE_TLS).certificate());
             }
             return words;
         }
-        add(words, "--token-file", config.get(ConfigKeys.FLIGHT_TOKEN_FILE));
+        add(words, "--token-file", config.get(HandoffSettings.FLIGHT_TOKEN_FILE));
         if (TlsRules.isToStorage(config)) {
-            TlsFiles files = TlsRules.files(config, ConfigKeys.FLIGHT_TLS);
+            TlsFiles files = TlsRules.files(config, HandoffSettings.FLIGHT_TLS);
             add(words, "--ca", files.authorities());
             add(words, "--cert", files.certificate());
             add(words, "--key", files.key());
         }
-        if (config.get(ConfigKeys.FLIGHT_ACKNOWLEDGE) == Acknowledge.PER_STREAM) {
+        if (config.get(HandoffSettings.FLIGHT_ACKNOWLEDGE) == Acknowledge.PER_STREAM) {
             words.addAll(List.of("--acknowledge", "per_stream"));
         }
-        if (config.get(ConfigKeys.FLIGHT_COMPRESSION) == Compression.NONE) {
+        if (config.get(HandoffSettings.FLIGHT_COMPRESSION) == Compression.NONE) {
             words.addAll(List.of("--compression", "none"));
         }
         return words;

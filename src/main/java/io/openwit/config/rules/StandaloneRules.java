@@ -1,16 +1,16 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.AUTHENTICATION;
-import static io.openwit.config.ConfigKeys.DEPLOYMENT_ROLE;
-import static io.openwit.config.ConfigKeys.GATEWAY_TLS;
-import static io.openwit.config.ConfigKeys.GATEWAY_TOKEN_FILE;
-import static io.openwit.config.ConfigKeys.INGEST_BIND;
-import static io.openwit.config.ConfigKeys.INGEST_TLS;
-import static io.openwit.config.ConfigKeys.INGEST_TOKENS;
+import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.gateway.access.AccessSettings.AUTHENTICATION;
+import static io.openwit.wire.bulk.BulkSettings.GATEWAY_TLS;
+import static io.openwit.wire.bulk.BulkSettings.GATEWAY_TOKEN_FILE;
+import static io.openwit.wire.bulk.BulkSettings.INGEST_BIND;
+import static io.openwit.wire.bulk.BulkSettings.INGEST_TLS;
+import static io.openwit.wire.bulk.BulkSettings.INGEST_TOKENS;
 
-import io.openwit.config.Config;
-import io.openwit.config.HostPort;
-import io.openwit.config.Role;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.Role;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,20 @@
 package io.openwit.config.rules;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.Role;
-import io.openwit.config.TlsKeys;
+import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.tls.TlsSettings;
+import io.openwit.config.AdminSettings;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.gateway.access.AccessSettings;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wire.bulk.BulkSettings;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,14 +28,14 @@ import java.util.stream.Stream;
 /// The section `tls` serves each door and each client that has no keys of its own.
 public final class TlsRules {
     private static final List<TlsKeys> DOORS = List.of(
-            ConfigKeys.GRPC_TLS,
-            ConfigKeys.HTTP_TLS,
-            ConfigKeys.INGEST_TLS,
-            ConfigKeys.STORAGE_TLS,
-            ConfigKeys.ADMIN_TLS);
+            GrpcSettings.GRPC_TLS,
+            HttpSettings.HTTP_TLS,
+            BulkSettings.INGEST_TLS,
+            StorageSettings.STORAGE_TLS,
+            AdminSettings.ADMIN_TLS);
 
     /// The doors for other nodes. The others are for tenants.
-    private static final List<TlsKeys> OF_NODES = List.of(ConfigKeys.INGEST_TLS, ConfigKeys.STORAGE_TLS);
+    private static final List<TlsKeys> OF_NODES = List.of(BulkSettings.INGEST_TLS, StorageSettings.STORAGE_TLS);
 
     private TlsRules() {}
 
@@ -36,45 +45,45 @@ public final class TlsRules {
     }
 
     private static List<TlsKeys> doorsOfRole(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         return DOORS.stream()
-                .filter(keys -> keys != ConfigKeys.GRPC_TLS || role.hasGateway() && config.get(ConfigKeys.GRPC_ENABLED))
-                .filter(keys -> keys != ConfigKeys.HTTP_TLS || role.hasGateway() && config.get(ConfigKeys.HTTP_ENABLED))
-                .filter(keys -> keys != ConfigKeys.INGEST_TLS || role.hasIngest())
-                .filter(keys -> keys != ConfigKeys.STORAGE_TLS || FlightEndpoints.isStorageInside(config))
+                .filter(keys -> keys != GrpcSettings.GRPC_TLS || role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED))
+                .filter(keys -> keys != HttpSettings.HTTP_TLS || role.hasGateway() && config.get(DoorSettings.HTTP_ENABLED))
+                .filter(keys -> keys != BulkSettings.INGEST_TLS || role.hasIngest())
+                .filter(keys -> keys != StorageSettings.STORAGE_TLS || FlightEndpoints.isStorageInside(config))
                 .toList();
     }
 
     /// Whether a door or a client is set to use TLS.
     public static boolean isEnabled(Config config, TlsKeys keys) {
-        return config.get(keys.enabled()).orElse(config.get(ConfigKeys.TLS_ENABLED));
+        return config.get(keys.enabled()).orElse(config.get(TlsSettings.TLS_ENABLED));
     }
 
     /// Whether the gateway of this process reaches ingest nodes of other processes with TLS.
     public static boolean isToIngestNodes(Config config) {
-        Role role = config.get(ConfigKeys.DEPLOYMENT_ROLE);
+        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         // A standalone member starts in spite of such mistakes, and then calls no other node.
         boolean callsOthers = role == Role.GATEWAY || (role == Role.STANDALONE
                 && GossipRules.listen(config).isPresent()
                 && mistakesToIngestNodes(config).isEmpty());
-        return callsOthers && isEnabled(config, ConfigKeys.GATEWAY_TLS);
+        return callsOthers && isEnabled(config, BulkSettings.GATEWAY_TLS);
     }
 
     /// The mistakes in the TLS with which this process would reach ingest nodes.
     static List<String> mistakesToIngestNodes(Config config) {
         List<String> mistakes = new ArrayList<>();
-        if (isEnabled(config, ConfigKeys.GATEWAY_TLS)) {
-            client(config, ConfigKeys.GATEWAY_TLS, mistakes);
+        if (isEnabled(config, BulkSettings.GATEWAY_TLS)) {
+            client(config, BulkSettings.GATEWAY_TLS, mistakes);
         }
         return mistakes;
     }
 
     /// Whether a storage endpoint outside of this process uses TLS. The storage nodes of a lake call each other.
     public static boolean isToStorage(Config config) {
-        if (LakeRules.isOn(config) && isEnabled(config, ConfigKeys.STORAGE_TLS)) {
+        if (LakeRules.isOn(config) && isEnabled(config, StorageSettings.STORAGE_TLS)) {
             return true;
         }
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasIngest()
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()
                 && FlightEndpoints.of(config).stream().anyMatch(to -> to.endpoint().tls());
     }
 
@@ -99,16 +108,16 @@ public final class TlsRules {
         // A CA of tenants must never open a door for nodes, where a caller can send as any tenant.
         boolean sharesAuthorities = config.get(own.authorities()).isEmpty() && !OF_NODES.contains(own);
         ConfigKey<Optional<Path>> shared =
-                isDoor ? ConfigKeys.TLS_TENANT_AUTHORITIES : ConfigKeys.TLS_SERVER_AUTHORITIES;
+                isDoor ? TlsSettings.TLS_TENANT_AUTHORITIES : TlsSettings.TLS_SERVER_AUTHORITIES;
         return new TlsKeys(
                 own.enabled(),
-                sharesPair ? ConfigKeys.TLS_CERTIFICATE : own.certificate(),
-                sharesPair ? ConfigKeys.TLS_KEY : own.key(),
+                sharesPair ? TlsSettings.TLS_CERTIFICATE : own.certificate(),
+                sharesPair ? TlsSettings.TLS_KEY : own.key(),
                 sharesAuthorities ? shared : own.authorities());
     }
 
     private static boolean sharesPair(Config config, TlsKeys own) {
-        boolean hasSection = config.get(ConfigKeys.TLS_ENABLED) || config.get(ConfigKeys.TLS_CERTIFICATE).isPresent();
+        boolean hasSection = config.get(TlsSettings.TLS_ENABLED) || config.get(TlsSettings.TLS_CERTIFICATE).isPresent();
         return hasSection && config.get(own.certificate()).isEmpty() && config.get(own.key()).isEmpty();
     }
 
@@ -118,11 +127,11 @@ public final class TlsRules {
     }
 
     private static ConfigKey<Optional<Path>> tokenOf(TlsKeys client) {
-        return client == ConfigKeys.GATEWAY_TLS ? ConfigKeys.GATEWAY_TOKEN_FILE : ConfigKeys.FLIGHT_TOKEN_FILE;
+        return client == BulkSettings.GATEWAY_TLS ? BulkSettings.GATEWAY_TOKEN_FILE : HandoffSettings.FLIGHT_TOKEN_FILE;
     }
 
     private static Optional<String> sharedPairUnfitForClients(Config config) {
-        return new TlsFiles(config.get(ConfigKeys.TLS_CERTIFICATE), config.get(ConfigKeys.TLS_KEY), Optional.empty())
+        return new TlsFiles(config.get(TlsSettings.TLS_CERTIFICATE), config.get(TlsSettings.TLS_KEY), Optional.empty())
                 .unfitForClients();
     }
 
@@ -130,7 +139,7 @@ public final class TlsRules {
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
         for (TlsKeys door : doors(config)) {
-            ConfigKey<?> because = config.get(door.enabled()).isPresent() ? door.enabled() : ConfigKeys.TLS_ENABLED;
+            ConfigKey<?> because = config.get(door.enabled()).isPresent() ? door.enabled() : TlsSettings.TLS_ENABLED;
             TlsKeys keys = inForce(config, door);
             require(config, because, keys.certificate(), mistakes);
             require(config, because, keys.key(), mistakes);
@@ -155,7 +164,7 @@ public final class TlsRules {
     /// This is no mistake, because the server may not ask for a certificate.
     private static Optional<String> unfit(Config config, TlsKeys client) {
         if (needsSharedPair(config, client)) {
-            return sharedPairUnfitForClients(config).map(words -> placed(config, ConfigKeys.TLS_CERTIFICATE, words)
+            return sharedPairUnfitForClients(config).map(words -> placed(config, TlsSettings.TLS_CERTIFICATE, words)
                     + "; it is not shown in place of " + tokenOf(client).name());
         }
         return files(config, client).unfitForClients().map(words -> placed(config, client.certificate(), words));
@@ -168,11 +177,11 @@ public final class TlsRules {
     private static List<TlsKeys> clients(Config config) {
         List<TlsKeys> clients = new ArrayList<>();
         if (isToIngestNodes(config)) {
-            clients.add(ConfigKeys.GATEWAY_TLS);
+            clients.add(BulkSettings.GATEWAY_TLS);
         }
         try {
             if (isToStorage(config)) {
-                clients.add(ConfigKeys.FLIGHT_TLS);
+                clients.add(HandoffSettings.FLIGHT_TLS);
             }
         } catch (IllegalArgumentException e) {
             return clients; // [ConfigRules] reports the mistake in the endpoint
@@ -223,7 +232,7 @@ public final class TlsRules {
         for (TlsKeys client : clients(config)) {
             unfit(config, client).ifPresent(warnings::add);
         }
-        if (config.get(ConfigKeys.AUTHENTICATION)) {
+        if (config.get(AccessSettings.AUTHENTICATION)) {
             sharedAuthorities(config, warnings);
         }
         return warnings.stream().distinct().toList();
@@ -231,12 +240,12 @@ public final class TlsRules {
 
     /// Warns if the section `tls` has no effect. The example configuration of earlier releases switches off each door.
     private static Optional<String> unusedSection(Config config) {
-        if (!config.get(ConfigKeys.TLS_ENABLED)) {
+        if (!config.get(TlsSettings.TLS_ENABLED)) {
             boolean isUsed = Stream.concat(doors(config).stream(), clients(config).stream())
                     .anyMatch(keys -> sharesPair(config, keys));
-            return isUsed || config.get(ConfigKeys.TLS_CERTIFICATE).isEmpty()
+            return isUsed || config.get(TlsSettings.TLS_CERTIFICATE).isEmpty()
                     ? Optional.empty()
-                    : Optional.of(config.where(ConfigKeys.TLS_CERTIFICATE)
+                    : Optional.of(config.where(TlsSettings.TLS_CERTIFICATE)
                             + "tls.cert_path has no effect, because tls.enabled is false");
         }
         List<TlsKeys> doors = doorsOfRole(config);
@@ -246,7 +255,7 @@ public final class TlsRules {
                 .toList();
         return off.isEmpty() || doors.stream().anyMatch(door -> config.get(door.enabled()).isEmpty())
                 ? Optional.empty()
-                : Optional.of(config.where(ConfigKeys.TLS_ENABLED) + "tls.enabled has no effect on any port, because"
+                : Optional.of(config.where(TlsSettings.TLS_ENABLED) + "tls.enabled has no effect on any port, because"
                         + " each has a key of its own; these are false: " + String.join(", ", off));
     }
 

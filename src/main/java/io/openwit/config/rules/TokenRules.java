@@ -1,9 +1,12 @@
 package io.openwit.config.rules;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.TokenFile;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wire.bulk.BulkSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,12 +19,12 @@ public final class TokenRules {
 
     /// All mistakes in the tokens files that this node reads, one line each.
     static List<String> mistakes(Config config) {
-        List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(ConfigKeys.INGEST_TOKENS));
-        if (config.get(ConfigKeys.AUTHENTICATION) || hasQuotas(config)) {
-            keys.add(ConfigKeys.TOKENS_FILE);
+        List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(BulkSettings.INGEST_TOKENS));
+        if (config.get(AccessSettings.AUTHENTICATION) || hasQuotas(config)) {
+            keys.add(AccessSettings.TOKENS_FILE);
         }
         if (FlightEndpoints.isStorageInside(config)) {
-            keys.add(ConfigKeys.STORAGE_TOKENS);
+            keys.add(StorageSettings.STORAGE_TOKENS);
         }
         List<String> mistakes = new ArrayList<>();
         for (ConfigKey<Optional<Path>> key : keys) {
@@ -33,9 +36,9 @@ public final class TokenRules {
 
     /// Whether the tokens file of clients is read for its quotas. Without authentication it may be missing.
     public static boolean hasQuotas(Config config) {
-        return config.get(ConfigKeys.DEPLOYMENT_ROLE).hasGateway()
-                && config.get(ConfigKeys.TOKENS_FILE)
-                        .filter(file -> config.get(ConfigKeys.AUTHENTICATION) || Files.exists(file))
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()
+                && config.get(AccessSettings.TOKENS_FILE)
+                        .filter(file -> config.get(AccessSettings.AUTHENTICATION) || Files.exists(file))
                         .isPresent();
     }
 }

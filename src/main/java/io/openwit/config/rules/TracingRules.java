@@ -1,15 +1,15 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.TRACING_AUTHORITIES;
-import static io.openwit.config.ConfigKeys.TRACING_ENDPOINT;
-import static io.openwit.config.ConfigKeys.TRACING_TOKEN_FILE;
+import static io.openwit.base.process.ProcessSettings.TRACING_AUTHORITIES;
+import static io.openwit.base.process.ProcessSettings.TRACING_ENDPOINT;
+import static io.openwit.base.process.ProcessSettings.TRACING_TOKEN_FILE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigKey;
 import io.openwit.follower.handoff.otlp.HeaderForm;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.admin.AdminApi;
 import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
@@ -13,7 +14,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
 import io.openwit.config.ConfigReader;
 import io.openwit.door.DoorFixture;
 import io.openwit.gateway.Encoding;

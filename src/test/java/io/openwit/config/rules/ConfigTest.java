@@ -4,17 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
+import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
+import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
-import io.openwit.config.Role;
-import io.openwit.config.ValueType;
+import io.openwit.door.grpc.GrpcSettings;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.gateway.GatewaySettings;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wal.ingest.IngestSettings;
+import io.openwit.wire.bulk.BulkSettings;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,11 +53,11 @@ class ConfigTest {
     void everyKeyHasADefaultThatNobodyHasToWrite() throws ConfigException {
         Config config = read();
 
-        assertThat(config.get(ConfigKeys.GRPC_PORT)).isEqualTo(4317);
-        assertThat(config.get(ConfigKeys.BATCH_SIZE)).isEqualTo(8192);
-        assertThat(config.get(ConfigKeys.BATCH_BYTES)).isEqualTo(4 << 20);
-        assertThat(config.get(ConfigKeys.STORAGE_BIND)).hasToString("127.0.0.1:9401");
-        assertThat(config.get(ConfigKeys.NODE_ID_KEY).value()).isNotEmpty();
+        assertThat(config.get(GrpcSettings.GRPC_PORT)).isEqualTo(4317);
+        assertThat(config.get(GatewaySettings.BATCH_SIZE)).isEqualTo(8192);
+        assertThat(config.get(GatewaySettings.BATCH_BYTES)).isEqualTo(4 << 20);
+        assertThat(config.get(StorageSettings.STORAGE_BIND)).hasToString("127.0.0.1:9401");
+        assertThat(config.get(NodeSettings.NODE_ID_KEY).value()).isNotEmpty();
         assertThat(config.warnings()).isEmpty();
     }
 
@@ -117,7 +127,7 @@ class ConfigTest {
                 .singleElement().asString().contains("such as s3://b/data/wal", "also has archive.url");
         assertThat(mistakes(copy + "lake.warehouse: s3://b/data/lake\n"))
                 .singleElement().asString().contains("also has lake.warehouse");
-        assertThat(read(copy + "archive.url: s3://b/data2\nlake.warehouse: s3://b\n").get(ConfigKeys.WAL_COPY_URL))
+        assertThat(read(copy + "archive.url: s3://b/data2\nlake.warehouse: s3://b\n").get(IngestSettings.WAL_COPY_URL))
                 .isPresent();
     }
 
@@ -149,11 +159,11 @@ class ConfigTest {
 
     @Test
     void originsOfWebPagesAreReadAsBrowsersSendThem() throws Exception {
-        assertThat(read().get(ConfigKeys.HTTP_ALLOWED_ORIGINS)).isEmpty();
-        assertThat(read("ingestion.http.cors.allowed_origins: \"*\"\n").get(ConfigKeys.HTTP_ALLOWED_ORIGINS))
+        assertThat(read().get(HttpSettings.HTTP_ALLOWED_ORIGINS)).isEmpty();
+        assertThat(read("ingestion.http.cors.allowed_origins: \"*\"\n").get(HttpSettings.HTTP_ALLOWED_ORIGINS))
                 .containsExactly("*");
         assertThat(read("ingestion.http.cors.allowed_origins: [https://Shop.example/, \"http://localhost:*\"]\n")
-                .get(ConfigKeys.HTTP_ALLOWED_ORIGINS))
+                .get(HttpSettings.HTTP_ALLOWED_ORIGINS))
                 .containsExactly("https://shop.example", "http://localhost:*");
         for (String wrong : new String[] {"shop.example", "https://shop.example/path", "https://", "/"}) {
             assertThatThrownBy(() -> read("ingestion.http.cors.allowed_origins: [" + wrong + "]\n"))
@@ -180,12 +190,12 @@ class ConfigTest {
                   ingest_nodes: ["a:1", "[::1]:2"]
                 """);
 
-        assertThat(config.get(ConfigKeys.NODE_ID_KEY)).isEqualTo(new NodeId("n7"));
-        assertThat(config.get(ConfigKeys.DATA_DIR)).isEqualTo(Path.of("/var/lib/openwit"));
-        assertThat(config.get(ConfigKeys.BATCH_TIMEOUT_MS)).isEqualTo(50);
-        assertThat(config.get(ConfigKeys.WAL_SEGMENT_BYTES)).isEqualTo(16 << 20);
-        assertThat(config.get(ConfigKeys.INGEST_NODES)).containsExactly(new HostPort("a", 1), new HostPort("::1", 2));
-        assertThat(config.get(ConfigKeys.KAFKA_TOPICS))
+        assertThat(config.get(NodeSettings.NODE_ID_KEY)).isEqualTo(new NodeId("n7"));
+        assertThat(config.get(NodeSettings.DATA_DIR)).isEqualTo(Path.of("/var/lib/openwit"));
+        assertThat(config.get(GatewaySettings.BATCH_TIMEOUT_MS)).isEqualTo(50);
+        assertThat(config.get(IngestSettings.WAL_SEGMENT_BYTES)).isEqualTo(16 << 20);
+        assertThat(config.get(BulkSettings.INGEST_NODES)).containsExactly(new HostPort("a", 1), new HostPort("::1", 2));
+        assertThat(config.get(KafkaSettings.KAFKA_TOPICS))
                 .containsExactly(Map.of("pattern", "otlp_{signal}_{tenant}", "format", "otlp_proto"));
         assertThat(config.settings())
                 .extracting(Config.Setting::name)
@@ -280,9 +290,9 @@ class ConfigTest {
                 metastore: {postgres: {connection_string: "host=h password=$${x}"}}
                 """, Map.of("NODE", "n9", "HEADER", "X-T", "DIR", ""));
 
-        assertThat(config.get(ConfigKeys.NODE_ID_KEY).value()).isEqualTo("n9");
-        assertThat(config.get(ConfigKeys.DATA_DIR)).isEqualTo(Path.of("/tmp/a/n9"));
-        assertThat(config.get(ConfigKeys.POSTGRES)).contains("host=h password=${x}");
+        assertThat(config.get(NodeSettings.NODE_ID_KEY).value()).isEqualTo("n9");
+        assertThat(config.get(NodeSettings.DATA_DIR)).isEqualTo(Path.of("/tmp/a/n9"));
+        assertThat(config.get(PostgresSettings.POSTGRES)).contains("host=h password=${x}");
         assertThat(mistakes("node:\n  id: ${NODE}\n", Map.of("NODE", "x\nadmin: {port: 1}")))
                 .hasSize(1)
                 .first()
@@ -354,9 +364,9 @@ class ConfigTest {
                 Optional.of("storage"),
                 _ -> null);
 
-        assertThat(config.get(ConfigKeys.ADMIN_PORT)).isEqualTo(3);
-        assertThat(config.get(ConfigKeys.DEPLOYMENT_ROLE)).isEqualTo(Role.STORAGE);
-        assertThat(config.get(ConfigKeys.INGEST_NODES)).hasSize(2);
+        assertThat(config.get(AdminSettings.ADMIN_PORT)).isEqualTo(3);
+        assertThat(config.get(NodeSettings.DEPLOYMENT_ROLE)).isEqualTo(Role.STORAGE);
+        assertThat(config.get(BulkSettings.INGEST_NODES)).hasSize(2);
         assertThat(config.settings())
                 .filteredOn(setting -> List.of("admin.port", "node.id", "deployment.role", "admin.bind")
                         .contains(setting.name()))
@@ -380,7 +390,7 @@ class ConfigTest {
 
         assertThat(config.settings()).noneMatch(setting -> setting.shown().contains("hush"));
         assertThat(config.settings())
-                .filteredOn(setting -> setting.key() == ConfigKeys.POSTGRES)
+                .filteredOn(setting -> setting.key() == PostgresSettings.POSTGRES)
                 .extracting(Config.Setting::shown)
                 .containsExactly("********");
     }

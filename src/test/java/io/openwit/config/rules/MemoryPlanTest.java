@@ -3,8 +3,8 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.ReloadedFiles;
@@ -12,9 +14,6 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
 import io.openwit.config.Overrides;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -32,6 +31,7 @@ import io.openwit.follower.handoff.select.ServiceNames;
 import io.openwit.follower.handoff.select.TraceSample;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputConfig.Backend;
+import io.openwit.follower.output.OutputSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -275,7 +275,7 @@ class OutputsTest {
                 """);
 
         String shown = config.settings().stream()
-                .filter(setting -> setting.key().equals(ConfigKeys.OUTPUTS))
+                .filter(setting -> setting.key().equals(OutputSettings.OUTPUTS))
                 .findFirst()
                 .orElseThrow()
                 .shown();

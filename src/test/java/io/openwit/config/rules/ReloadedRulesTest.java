@@ -3,13 +3,13 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.ReloadRequests;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Config;
 import io.openwit.gateway.rules.RuleBook;
 import io.openwit.wire.otlp.rules.RowRules;
 import java.io.IOException;

@@ -3,12 +3,12 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
 import io.openwit.gateway.rules.RuleBook;
+import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.wire.otlp.rules.Normalisation;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
 import io.openwit.wire.otlp.rules.RowRules;
@@ -199,8 +199,8 @@ class RuleSectionsTest {
                 + " {http.status_code: int, plan: {type: string, values: [free, pro]}, user.id: {type: string, required:"
                 + " true}}, unknown: keep}]");
         assertThat(shown(config, "normalisation.rename.http.status_code")).isEqualTo("http.response.status_code");
-        assertThat(read("validation.schemas: " + shown(config, "validation.schemas")).get(ConfigKeys.SCHEMAS))
-                .isEqualTo(config.get(ConfigKeys.SCHEMAS));
+        assertThat(read("validation.schemas: " + shown(config, "validation.schemas")).get(RuleSettings.SCHEMAS))
+                .isEqualTo(config.get(RuleSettings.SCHEMAS));
     }
 
     private static String shown(Config config, String name) {

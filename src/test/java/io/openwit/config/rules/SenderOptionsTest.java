@@ -2,7 +2,7 @@ package io.openwit.config.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.config.ConfigException;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.config.ConfigReader;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.openwit.config.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

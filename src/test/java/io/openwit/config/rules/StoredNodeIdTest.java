@@ -3,10 +3,10 @@ package io.openwit.config.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.NodeId;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ class StoredNodeIdTest {
     }
 
     private NodeId nameWith(String yaml) throws Exception {
-        return read(yaml).get(ConfigKeys.NODE_ID_KEY);
+        return read(yaml).get(NodeSettings.NODE_ID_KEY);
     }
 
     private Config read(String yaml) throws IOException, ConfigException {

@@ -1,21 +1,21 @@
 package io.openwit.config.rules;
 
-import static io.openwit.config.ConfigKeys.ADMIN_TLS;
-import static io.openwit.config.ConfigKeys.FLIGHT_TLS;
-import static io.openwit.config.ConfigKeys.GATEWAY_TLS;
-import static io.openwit.config.ConfigKeys.GRPC_TLS;
-import static io.openwit.config.ConfigKeys.HTTP_TLS;
-import static io.openwit.config.ConfigKeys.INGEST_TLS;
-import static io.openwit.config.ConfigKeys.STORAGE_TLS;
+import static io.openwit.config.AdminSettings.ADMIN_TLS;
+import static io.openwit.door.grpc.GrpcSettings.GRPC_TLS;
+import static io.openwit.door.http.HttpSettings.HTTP_TLS;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.storage.config.StorageSettings.STORAGE_TLS;
+import static io.openwit.wire.bulk.BulkSettings.GATEWAY_TLS;
+import static io.openwit.wire.bulk.BulkSettings.INGEST_TLS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.TlsKeys;
+import io.openwit.base.tls.TlsKeys;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
@@ -11,7 +12,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.control.Routing;
 import io.openwit.cluster.control.Routing.Fitness;
-import io.openwit.config.HostPort;
 import io.openwit.simulation.cluster.History.Sending;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.keys.Role;
 import io.openwit.base.model.NodeId;
-import io.openwit.config.Role;
 import io.openwit.simulation.cluster.Surroundings.Way;
 import java.io.IOException;
 import java.nio.file.Files;

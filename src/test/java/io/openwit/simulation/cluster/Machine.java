@@ -1,15 +1,15 @@
 package io.openwit.simulation.cluster;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
 import io.openwit.base.model.NodeId;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
 import io.openwit.cluster.control.Routing;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
-import io.openwit.config.ConfigKeys;
-import io.openwit.config.HostPort;
-import io.openwit.config.Role;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.simulation.SimulatedDisk;
 import java.io.IOException;
@@ -63,8 +63,8 @@ final class Machine {
 
     private static Config config(NodeId name, Role role) {
         List<String> sets = List.of(
-                ConfigKeys.NODE_ID_KEY.name() + "=" + name,
-                ConfigKeys.DEPLOYMENT_ROLE.name() + "=" + role.label(),
+                NodeSettings.NODE_ID_KEY.name() + "=" + name,
+                NodeSettings.DEPLOYMENT_ROLE.name() + "=" + role.label(),
                 "networking.gossip.listen_addr=127.0.0.1:7946",
                 "networking.gossip.secret_file=/simulated/secret",
                 "metastore.postgres.connection_string=postgresql://openwit@127.0.0.1/unused",

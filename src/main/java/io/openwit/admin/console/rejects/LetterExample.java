@@ -3,12 +3,12 @@ package io.openwit.admin.console.rejects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.api.LetterContent;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.config.Config;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.DryRun;

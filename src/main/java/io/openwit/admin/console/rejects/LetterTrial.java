@@ -1,10 +1,10 @@
 package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.api.LetterContent;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
-import io.openwit.config.Config;
-import io.openwit.config.ConfigException;
 import io.openwit.config.RuleDraft;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RuleSections;

@@ -1,0 +1,178 @@
+package io.openwit.base.keys;
+
+import io.openwit.base.model.NodeId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The values of all keys, with the place where each one was set. Immutable; made by `ConfigReader`.
+public final class Config {
+    public static final String DEFAULT = "default";
+
+    private final Settings settings;
+    private final Optional<Path> file;
+    private final boolean fileHasKeys;
+    private final Rereader rereader;
+
+    /// The configuration that [#isolated] was called on; empty if this one is not isolated.
+    private final Optional<Config> whole;
+
+    /// Reads the configuration again, with the same command line.
+    @FunctionalInterface
+    public interface Rereader {
+        Config read(byte[] content) throws ConfigException;
+    }
+
+    /// One value.
+    ///
+    /// @param name of the key; for a key with a wildcard, the name that was written
+    /// @param origin `FILE:LINE`, the name of a variable, `--set`, `--role` or [#DEFAULT]
+    public record Setting<T>(String name, ConfigKey<T> key, T value, String origin) {
+        /// The value as text; a secret as asterisks.
+        public String shown() {
+            return key.type().show(value);
+        }
+    }
+
+    /// @param file the configuration file
+    public Config(Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader) {
+        this(settings, file, fileHasKeys, rereader, Optional.empty());
+    }
+
+    private Config(
+            Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader, Optional<Config> whole) {
+        this.whole = whole;
+        this.settings = settings;
+        this.file = file;
+        this.fileHasKeys = fileHasKeys;
+        this.rereader = rereader;
+    }
+
+    /// The configuration file; empty if there is none.
+    public Optional<Path> file() {
+        return file;
+    }
+
+    /// Whether [#file] sets any key, even one that the command line replaces.
+    public boolean fileHasKeys() {
+        return fileHasKeys;
+    }
+
+    /// Reads the changed content of [#file]. The command line and the environment stay the same.
+    ///
+    /// @throws ConfigException the new configuration has at least one mistake
+    public Config withContent(byte[] content) throws ConfigException {
+        return rereader.read(content);
+    }
+
+    /// This configuration with the name that the data directory has stored, unless `node.id` is set.
+    ///
+    /// @param stored gives the name for a data directory
+    public Config withStoredNodeId(Function<Path, Optional<NodeId>> stored) {
+        if (!HostName.isDefault(get(NodeSettings.NODE_ID_KEY))) {
+            return this;
+        }
+        Optional<NodeId> node = stored.apply(get(NodeSettings.DATA_DIR));
+        if (node.isEmpty()) {
+            return this;
+        }
+        Setting<NodeId> setting =
+                new Setting<>(NodeSettings.NODE_ID_KEY.name(), NodeSettings.NODE_ID_KEY, node.get(), "data directory");
+        return new Config(settings.with(setting), file, fileHasKeys,
+                content -> rereader.read(content).withStoredNodeId(_ -> node), whole);
+    }
+
+    /// This configuration without the keys that lead outside the node, for `run --isolated`.
+    ///
+    /// @param cutOff removes those keys
+    public Config isolated(UnaryOperator<Settings> cutOff) {
+        return new Config(
+                cutOff.apply(settings), file, fileHasKeys, content -> rereader.read(content).isolated(cutOff),
+                Optional.of(this));
+    }
+
+    /// Whether keys are only cut off for this start, so that the node must keep what it owes to their places.
+    public boolean isIsolated() {
+        return whole.isPresent();
+    }
+
+    /// This configuration with the keys that [#isolated] has cut off.
+    public Config beforeIsolation() {
+        return whole.orElse(this);
+    }
+
+    /// This configuration, with the values of `other` for the chosen keys.
+    public Config withValuesOf(Config other, Predicate<ConfigKey<?>> chosen) {
+        return withValuesOf(other.settings, chosen);
+    }
+
+    public Config withValuesOf(Settings other, Predicate<ConfigKey<?>> chosen) {
+        return new Config(settings.withValuesOf(other, chosen), file, fileHasKeys, rereader, whole);
+    }
+
+    /// The names of all keys that have different values in the two configurations.
+    public SortedSet<String> differences(Config other) {
+        Map<String, Object> own = settings.values();
+        Map<String, Object> others = other.settings.values();
+        return Stream.concat(own.keySet().stream(), others.keySet().stream())
+                .filter(name -> !Objects.equals(own.get(name), others.get(name)))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /// The value of a key without a wildcard.
+    public <T> T get(ConfigKey<T> key) {
+        return settings.of(key).value();
+    }
+
+    /// The values of a key with a wildcard, by the text in place of the wildcard.
+    public <T> Map<String, T> all(ConfigKey<T> key) {
+        return settings.byWildcard(key);
+    }
+
+    /// The beginning of a message about this key: the place where its value was set. Empty for a default.
+    public String where(ConfigKey<?> key) {
+        String origin = settings.of(key).origin();
+        return origin.equals(DEFAULT) ? "" : origin + ": ";
+    }
+
+    /// The beginning of a message about a value of a key with a wildcard.
+    ///
+    /// @param wildcard the text in place of the wildcard, as in [#all]
+    public String where(ConfigKey<?> key, String wildcard) {
+        return settings.where(key, wildcard);
+    }
+
+    /// All values in the order of their keys, including defaults.
+    public List<Setting<?>> settings() {
+        return settings.all();
+    }
+
+    /// Whether the first release would have accepted this configuration. It refused keys that it did not know.
+    /// The keys of the stop do not count, because they must not decide whether a node starts.
+    public boolean isOfFirstRelease() {
+        Set<String> known = FirstRelease.keys();
+        return settings.written()
+                .map(setting -> setting.key().name())
+                .allMatch(name -> known.contains(name) || name.startsWith("shutdown."));
+    }
+
+    /// The keys that were changed but have no effect, one line each.
+    public List<String> warnings() {
+        return settings().stream()
+                .filter(setting -> !setting.key().effective()
+                        && !setting.value().equals(setting.key().defaultValue()))
+                .map(setting -> setting.origin() + ": " + setting.name() + " has no effect: "
+                        + setting.key().doc())
+                .toList();
+    }
+}

@@ -1,0 +1,48 @@
+package io.openwit.base.keys;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// One key of the configuration.
+///
+/// @param name with dots: `processing.wal.sync_on_write`. A part in angle brackets stands for any name. At the end of
+///     the key this name may contain dots, elsewhere it may not.
+/// @param doc plain text: what the key does, its unit, and what happens at the limit
+/// @param effective whether the key has an effect; a key without one is known and checked, and causes a warning at
+///     start if it is changed. Its doc says why it has none
+public record ConfigKey<T>(String name, ValueType<T> type, T defaultValue, String doc, boolean effective) {
+    /// Whether the name stands for any number of keys.
+    public boolean isPattern() {
+        return name.indexOf('<') >= 0;
+    }
+
+    /// Whether this is the key with that name.
+    public boolean matches(String candidate) {
+        return isPattern() ? pattern().matcher(candidate).matches() : name.equals(candidate);
+    }
+
+    /// The text in place of the angle brackets, in a name that [#matches].
+    String wildcardOf(String candidate) {
+        Matcher matcher = pattern().matcher(candidate);
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(candidate + " does not match " + name);
+        }
+        return matcher.group(1);
+    }
+
+    /// Whether keys with this name can be below `section`, such as `processing.wal` or `processing.dedup.tenants.acme`.
+    boolean liesBelow(String section) {
+        if (name.startsWith(section + ".")) {
+            return true;
+        }
+        return isPattern() && section.startsWith(name.substring(0, name.indexOf('<')));
+    }
+
+    private Pattern pattern() {
+        int open = name.indexOf('<');
+        int close = name.indexOf('>');
+        String rest = name.substring(close + 1);
+        return Pattern.compile(Pattern.quote(name.substring(0, open)) + (rest.isEmpty() ? "(.+)" : "([^.]+)")
+                + Pattern.quote(rest));
+    }
+}

@@ -1,0 +1,36 @@
+package io.openwit.base.keys;
+
+import io.openwit.base.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// The default name of a node whose data directory is new.
+final class HostName {
+    /// The host's name, without characters that a node's name cannot have.
+    static final NodeId NODE_ID = read();
+
+    private HostName() {}
+
+    /// Whether `node.id` is unset or empty. An equal name that the operator has written is another object.
+    @SuppressWarnings("ReferenceEquality")
+    static boolean isDefault(NodeId node) {
+        return node == NODE_ID;
+    }
+
+    /// Reads the name that the kernel knows, because the resolver may take seconds.
+    private static NodeId read() {
+        String name;
+        try {
+            name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException e) {
+            Logger.getLogger(HostName.class.getName())
+                    .log(Level.FINE, "the host's name is unknown, so the node is called node", e);
+            name = "node";
+        }
+        String clean = name.replaceAll("[^A-Za-z0-9._-]", "-");
+        return new NodeId(clean.isEmpty() ? "node" : clean.substring(0, Math.min(clean.length(), 64)));
+    }
+}

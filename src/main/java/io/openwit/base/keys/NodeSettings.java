@@ -1,0 +1,40 @@
+package io.openwit.base.keys;
+
+import static io.openwit.base.keys.ValueType.NODE_ID;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.choice;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.model.NodeId;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for a node's role, name and directory.
+public final class NodeSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Optional<Mode>> DEPLOYMENT_MODE = SECTION.key(
+            "deployment.mode", optional(choice(Mode.class)), Optional.empty(),
+            "standalone or distributed; by default it follows from deployment.role, which it must not contradict");
+    public static final ConfigKey<Role> DEPLOYMENT_ROLE = SECTION.key(
+            "deployment.role", choice(Role.class), Role.STANDALONE,
+            "the part that this process runs: standalone, gateway, ingest, storage or control; the option --role"
+                    + " overrides it");
+
+    public static final ConfigKey<NodeId> NODE_ID_KEY = SECTION.key(
+            "node.id", NODE_ID, HostName.NODE_ID,
+            "the node's name, which must stay the same over restarts; by default the name that the data directory has"
+                    + " stored, and for a new directory the host's name");
+    public static final ConfigKey<Path> DATA_DIR = SECTION.key(
+            "node.data_dir", PATH, Path.of("./data"),
+            "directory of all files of this node; each process needs its own; a relative path starts at the working"
+                    + " directory");
+
+    /// `deployment.mode`.
+    public enum Mode {
+        STANDALONE,
+        DISTRIBUTED
+    }
+
+    private NodeSettings() {}
+}

@@ -1,0 +1,345 @@
+package io.openwit.base.keys;
+
+import io.openwit.base.keys.YamlValue.Empty;
+import io.openwit.base.keys.YamlValue.Fields;
+import io.openwit.base.keys.YamlValue.Items;
+import io.openwit.base.keys.YamlValue.Text;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.net.Hosts;
+import java.math.BigDecimal;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// The type of a key's value: how it is read, and how it is shown.
+///
+/// @param form describes the valid values in messages: `true or false`
+/// @param reader reads a value
+/// @param writer turns a value into text, as in `config show`
+/// @param secret whether the value is never shown
+public record ValueType<T>(String form, Reader<T> reader, Function<T, String> writer, boolean secret) {
+    public static final long KIB = 1L << 10;
+    public static final long MIB = 1L << 20;
+    public static final long GIB = 1L << 30;
+    public static final long TIB = 1L << 40;
+    public static final int ANY = Integer.MAX_VALUE;
+
+    private static final Pattern SIZE = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) *(|B|kB|KB|MB|GB|TB|KiB|MiB|GiB|TiB)");
+    private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) *(ms|s|m|h|d)");
+
+    private static final Pattern ORIGIN_FORM = Pattern.compile("\\*|null|[a-z][a-z0-9+.-]*://[^/?#@\\s]+");
+
+    public static final ValueType<Boolean> BOOLEAN = ofText("true or false", text -> switch (text) {
+        case "true" -> true;
+        case "false" -> false;
+        default -> throw new IllegalArgumentException();
+    }, String::valueOf);
+
+    public static final ValueType<String> TEXT = ofText("text", text -> text, text -> text);
+
+    public static final ValueType<NodeId> NODE_ID = ofText(
+            "1 to 64 of A-Z a-z 0-9 . _ -, or nothing for the default",
+            text -> text.isEmpty() ? HostName.NODE_ID : new NodeId(text),
+            NodeId::value);
+
+    public static final ValueType<Path> PATH = ofText("a path", Path::of, Path::toString);
+
+    public static final ValueType<URI> HTTP_URL = ofText("http://HOST:PORT or https://HOST, without a password", text -> {
+        URI url = URI.create(text);
+        String host = Hosts.of(url);
+        if (!text.matches("https?://.*") || host == null || Hosts.credentialsOf(url).isPresent()) {
+            throw new IllegalArgumentException();
+        }
+        if (text.startsWith("https") && host.contains("_")) {
+            throw new WrongValueException(Hosts.NOT_FOR_TLS);
+        }
+        return url;
+    }, URI::toString);
+
+    public static final ValueType<Integer> PORT = integer(0, 65_535);
+
+    public static final ValueType<HostPort> HOST_PORT = ofText("HOST:PORT", HostPort::parse, HostPort::toString);
+
+    /// The origin of a web page, as browsers send it: without a path, in lower case.
+    public static final ValueType<String> ORIGIN = ofText("an origin such as https://shop.example, or *", text -> {
+        String origin = text.toLowerCase(Locale.ROOT).replaceFirst("(?<=[^/])/$", "");
+        if (!ORIGIN_FORM.matcher(origin).matches()) {
+            throw new IllegalArgumentException();
+        }
+        return origin;
+    }, text -> text);
+
+    public static final ValueType<Duration> DURATION_TEXT =
+            ofText("a time, such as 200ms, 30s, 5m, 1h or 7d", ValueType::duration, ValueType::show);
+
+    public static final ValueType<List<Map<String, String>>> TABLE = new ValueType<>(
+            "a list of {name: value, …}", (value, _) -> table(value), rows -> rows.stream()
+                    .map(row -> row.entrySet().stream()
+                            .map(field -> field.getKey() + ": " + field.getValue())
+                            .collect(Collectors.joining(", ", "{", "}")))
+                    .collect(Collectors.joining(", ", "[", "]")),
+            false);
+
+    /// Reads a value. The caller makes the message, so a reader may throw an exception without one.
+    @FunctionalInterface
+    public interface Reader<T> {
+        /// @param parts takes the mistakes in single parts of the value
+        /// @throws IllegalArgumentException the value does not have this type
+        T read(YamlValue value, YamlForm parts);
+    }
+
+    /// A value for whose mistake the reader has its own words. They take the place of the usual message, which quotes
+    /// the value.
+    public static final class WrongValueException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1;
+
+        /// @param rest what follows the name of the key in the message
+        public WrongValueException(String rest) {
+            super(rest);
+        }
+    }
+
+    /// @param parts takes the mistakes in single parts of the value
+    /// @throws IllegalArgumentException the message says what is expected, and what was found
+    T read(YamlValue value, YamlForm parts) {
+        try {
+            return reader.read(value, parts);
+        } catch (WrongValueException e) {
+            throw e;
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("must be " + form + ", not " + shown(value), e);
+        }
+    }
+
+    private String shown(YamlValue value) {
+        return secret ? value.kind() : quoted(value);
+    }
+
+    /// A value in a message.
+    public static String quoted(YamlValue value) {
+        return value instanceof Text(String text, _) ? "\"" + shortened(text) + "\"" : value.kind();
+    }
+
+    private static String shortened(String text) {
+        String line = text.replaceAll("\\p{Cntrl}+", " ");
+        return line.length() <= 80 ? line : line.substring(0, 80) + "…";
+    }
+
+    /// The value as text for the operator; asterisks for a secret.
+    public String show(T value) {
+        String text = writer.apply(value);
+        return secret && !text.isEmpty() ? "********" : text;
+    }
+
+    public static ValueType<Integer> integer(int min, int max) {
+        String form = max == Integer.MAX_VALUE ? "a whole number from " + min : "a whole number, " + min + " to " + max;
+        return ofText(form, text -> {
+            int value = Integer.parseInt(text);
+            if (value < min || value > max) {
+                throw new IllegalArgumentException();
+            }
+            return value;
+        }, String::valueOf);
+    }
+
+    public static ValueType<Double> decimal(double min, double max) {
+        return ofText("a number, " + min + " to " + max, text -> {
+            double value = Double.parseDouble(text);
+            if (!(value >= min && value <= max)) {
+                throw new IllegalArgumentException();
+            }
+            return value;
+        }, String::valueOf);
+    }
+
+    /// A size in bytes.
+    public static ValueType<Long> size(long min, long max) {
+        String form = "a size such as 64MiB, " + showSize(min) + " to " + showSize(max);
+        return ofText(form, text -> {
+            long bytes = bytes(text);
+            if (bytes < min || bytes > max) {
+                throw new IllegalArgumentException();
+            }
+            return bytes;
+        }, ValueType::showSize);
+    }
+
+    public static ValueType<Duration> time(Duration min, Duration max) {
+        return ofText("a time such as 30s, " + show(min) + " to " + show(max), text -> {
+            Duration time = duration(text);
+            if (time.compareTo(min) < 0 || time.compareTo(max) > 0) {
+                throw new IllegalArgumentException();
+            }
+            return time;
+        }, ValueType::show);
+    }
+
+    /// One of the names of an enum, in lower case.
+    public static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
+        Map<String, E> names = new LinkedHashMap<>();
+        for (E constant : type.getEnumConstants()) {
+            names.put(constant.name().toLowerCase(Locale.ROOT), constant);
+        }
+        return ofText(String.join(" or ", names.keySet()), text -> {
+            E constant = names.get(text);
+            if (constant == null) {
+                throw new IllegalArgumentException();
+            }
+            return constant;
+        }, constant -> constant.name().toLowerCase(Locale.ROOT));
+    }
+
+    /// A value that may be missing or empty.
+    public static <T> ValueType<Optional<T>> optional(ValueType<T> type) {
+        return new ValueType<>(
+                type.form,
+                (value, parts) -> value instanceof Empty || value instanceof Text(String text, _) && text.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(type.reader.read(value, parts)),
+                value -> value.map(type.writer).orElse(""),
+                type.secret);
+    }
+
+    public static <T> ValueType<T> secret(ValueType<T> type) {
+        return new ValueType<>(type.form, type.reader, type.writer, true);
+    }
+
+    /// A list. A single value counts as a list of one.
+    public static <T> ValueType<List<T>> list(ValueType<T> type) {
+        return new ValueType<>(
+                "a list [" + type.form + ", …]",
+                (value, parts) -> switch (value) {
+                    case Empty _ -> List.of();
+                    case Text(String text, _) when text.isBlank() -> List.of();
+                    case Items(List<YamlValue> items, _) -> type.entries(items, parts);
+                    case Text _,Fields _ -> List.of(type.reader.read(value, parts));
+                },
+                values -> values.stream().map(type.writer).collect(Collectors.joining(", ", "[", "]")),
+                type.secret);
+    }
+
+    /// Reads the entries of a list. Those with a mistake are left out.
+    private List<T> entries(List<YamlValue> items, YamlForm parts) {
+        List<T> entries = new ArrayList<>();
+        for (YamlValue item : items) {
+            try {
+                entries.add(reader.read(item, parts));
+            } catch (IllegalArgumentException _) {
+                parts.wrong(item.line(), "each entry must be " + form + ", not " + shown(item));
+            }
+        }
+        return List.copyOf(entries);
+    }
+
+    public static <T> ValueType<T> ofText(String form, Function<String, T> parser, Function<T, String> writer) {
+        return new ValueType<>(
+                form,
+                (value, _) -> {
+                    if (value instanceof Text(String text, _)) {
+                        return parser.apply(text.strip());
+                    }
+                    throw new IllegalArgumentException();
+                },
+                writer,
+                false);
+    }
+
+    private static List<Map<String, String>> table(YamlValue value) {
+        if (!(value instanceof Items(List<YamlValue> items, _))) {
+            throw new IllegalArgumentException();
+        }
+        List<Map<String, String>> rows = new ArrayList<>();
+        for (YamlValue item : items) {
+            if (!(item instanceof Fields(Map<String, YamlValue.Field> fields, _))) {
+                throw new IllegalArgumentException();
+            }
+            Map<String, String> row = new LinkedHashMap<>();
+            fields.forEach((name, field) -> {
+                if (!(field.value() instanceof Text(String text, _))) {
+                    throw new IllegalArgumentException();
+                }
+                row.put(name, text);
+            });
+            rows.add(row);
+        }
+        return rows;
+    }
+
+    /// Reads `64MiB`, `1GB` or `4096`.
+    ///
+    /// @throws IllegalArgumentException the text is not a size
+    public static long bytes(String text) {
+        Matcher size = SIZE.matcher(text);
+        if (!size.matches()) {
+            throw new IllegalArgumentException("not a size: " + shortened(text));
+        }
+        long unit = switch (size.group(2)) {
+            case "kB", "KB" -> 1_000L;
+            case "MB" -> 1_000_000L;
+            case "GB" -> 1_000_000_000L;
+            case "TB" -> 1_000_000_000_000L;
+            case "KiB" -> 1L << 10;
+            case "MiB" -> 1L << 20;
+            case "GiB" -> 1L << 30;
+            case "TiB" -> 1L << 40;
+            default -> 1L;
+        };
+        try {
+            return new BigDecimal(size.group(1)).multiply(BigDecimal.valueOf(unit)).longValueExact();
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException("not a whole number of bytes: " + shortened(text), e);
+        }
+    }
+
+    /// Reads `200ms`, `30s`, `5m`, `1h` or `7d`.
+    ///
+    /// @throws IllegalArgumentException the text is not such a time
+    public static Duration duration(String text) {
+        Matcher duration = DURATION.matcher(text);
+        if (!duration.matches()) {
+            throw new IllegalArgumentException("not a time such as 200ms, 30s, 5m, 1h or 7d: " + shortened(text));
+        }
+        long unitMillis = switch (duration.group(2)) {
+            case "ms" -> 1L;
+            case "s" -> 1_000L;
+            case "m" -> 60_000L;
+            case "h" -> 3_600_000L;
+            default -> 86_400_000L;
+        };
+        try {
+            return Duration.ofMillis(new BigDecimal(duration.group(1))
+                    .multiply(BigDecimal.valueOf(unitMillis))
+                    .longValueExact());
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException("not a whole number of milliseconds: " + shortened(text), e);
+        }
+    }
+
+    private static String showSize(long bytes) {
+        String[] units = {"", "KiB", "MiB", "GiB", "TiB"};
+        int unit = IntStream.iterate(4, i -> i > 0, i -> i - 1)
+                .filter(i -> bytes != 0 && bytes % (1L << 10 * i) == 0)
+                .findFirst()
+                .orElse(0);
+        return (bytes >> 10 * unit) + units[unit];
+    }
+
+    private static String show(Duration duration) {
+        long millis = duration.toMillis();
+        if (millis % 86_400_000 == 0) {
+            return millis / 86_400_000 + "d";
+        }
+        return millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
+    }
+}

@@ -1,0 +1,83 @@
+package io.openwit.base.process;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.choice;
+import static io.openwit.base.keys.ValueType.decimal;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for the process: its memory, log, metrics, spans and stop.
+public final class ProcessSettings {
+    public static final KeySection MEMORY = new KeySection();
+
+    public static final ConfigKey<Optional<Integer>> MEMORY_GB = MEMORY.key(
+            "memory.max_memory_gb", optional(integer(1, 1024)), Optional.empty(),
+            "GiB of memory that the process may take; the heap and the limits that are not set are chosen to fit; by"
+                    + " default the limit of the container, or else 1, or 2 with storage inside, and more if many"
+                    + " outputs need it");
+
+    public static final KeySection OPERATION = new KeySection();
+
+    public static final ConfigKey<LogFormat> LOG_FORMAT = OPERATION.key(
+            "observability.log_format", choice(LogFormat.class), LogFormat.TEXT,
+            "how the node writes its log on standard error: text, or json for one object a line");
+    public static final ConfigKey<LogLevel> LOG_LEVEL = OPERATION.key(
+            "observability.log_level", choice(LogLevel.class), LogLevel.INFO,
+            "the lowest level in the log: error, warn, info or debug; the option --verbose sets debug");
+    public static final ConfigKey<Boolean> PROMETHEUS = OPERATION.key(
+            "observability.prometheus.enabled", BOOLEAN, true, "whether /metrics is served");
+    public static final ConfigKey<Optional<Path>> PROMETHEUS_TOKEN_FILE = OPERATION.key(
+            "observability.prometheus.token_file", optional(PATH), Optional.empty(),
+            "file with the token that /metrics asks for, as Authorization: Bearer; read again when it changes; without"
+                    + " it /metrics needs no token");
+    public static final ConfigKey<Optional<String>> TRACING_ENDPOINT = OPERATION.key(
+            "observability.tracing.endpoint", optional(TEXT), Optional.empty(),
+            "where the node's own spans are sent by OTLP/HTTP, such as http://127.0.0.1:4318; by default nowhere");
+    public static final ConfigKey<Optional<Double>> TRACING_RATIO = OPERATION.key(
+            "observability.tracing.sampling_ratio", optional(decimal(0, 1)), Optional.empty(),
+            "share of the requests that are traced, each with its batches; a client's traceparent does not change it."
+                    + " Without it, every request is traced, up to 5 a second after a burst of 1,000");
+    public static final ConfigKey<Optional<Path>> TRACING_TOKEN_FILE = OPERATION.key(
+            "observability.tracing.token_file", optional(PATH), Optional.empty(),
+            "file with a bearer token for the tracing endpoint; read again when it changes");
+    public static final ConfigKey<Optional<Path>> TRACING_AUTHORITIES = OPERATION.key(
+            "observability.tracing.ca_path", optional(PATH), Optional.empty(),
+            "PEM file with the CAs that sign the certificate of the tracing endpoint; read again when it changes; by"
+                    + " default the JVM's trust store decides");
+
+    public static final ConfigKey<Integer> SHUTDOWN_DELAY_MS = OPERATION.key(
+            "shutdown.delay_ms", integer(0, 3_600_000), 0,
+            "milliseconds for which a stopping node says that it is not ready but still takes requests, so that load"
+                    + " balancers can remove it first");
+    public static final ConfigKey<Integer> SHUTDOWN_MS = OPERATION.key(
+            "shutdown.timeout_ms", integer(0, 3_600_000), 20_000,
+            "milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and lets the followers"
+                    + " of the WAL catch up; closing the files may take 5 s more");
+    public static final ConfigKey<Integer> SHUTDOWN_STALL_MS = OPERATION.key(
+            "shutdown.stall_ms", integer(0, 3_600_000), 3_000,
+            "a stop gives up on storage, an output, Postgres or an ingest node that makes no progress for this many"
+                    + " milliseconds; the next start continues from the WAL");
+
+    /// `observability.log_format`.
+    public enum LogFormat {
+        TEXT,
+        JSON
+    }
+
+    /// `observability.log_level`.
+    public enum LogLevel {
+        ERROR,
+        WARN,
+        INFO,
+        DEBUG
+    }
+
+    private ProcessSettings() {}
+}

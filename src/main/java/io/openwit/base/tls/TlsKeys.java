@@ -1,0 +1,57 @@
+package io.openwit.base.tls;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for the TLS of one door or of one client. The section `tls` stands in for those that are not set.
+///
+/// @param authorities the file of the CAs that are trusted: `client_ca_path` of a door, `ca_path` of a client
+public record TlsKeys(
+        ConfigKey<Optional<Boolean>> enabled,
+        ConfigKey<Optional<Path>> certificate,
+        ConfigKey<Optional<Path>> key,
+        ConfigKey<Optional<Path>> authorities) {
+    public static final String AS_TENANT = "; a certificate whose common name is a tenant counts as its token";
+    public static final String AS_TOKEN = "; such a certificate counts as a token";
+
+    /// The keys below `section` for the TLS of a door.
+    ///
+    /// @param certified what a client certificate is good for
+    public static TlsKeys ofDoor(KeySection keys, String section, String door, String certified) {
+        return new TlsKeys(
+                usesTls(keys, section + ".enabled", "whether " + door + " uses TLS"),
+                keys.key(section + ".cert_path", optional(PATH), Optional.empty(),
+                        "PEM file with the certificate of " + door + ", and those that signed it; read again when it"
+                                + " changes; by default tls.cert_path"),
+                keys.key(section + ".key_path", optional(PATH), Optional.empty(),
+                        "PEM file with the private key of " + section + ".cert_path; read again when it changes"),
+                keys.key(section + ".client_ca_path", optional(PATH), Optional.empty(),
+                        "PEM file with the CAs of client certificates; read again when it changes" + certified));
+    }
+
+    public static ConfigKey<Optional<Boolean>> usesTls(KeySection keys, String name, String doc) {
+        return keys.key(name, optional(BOOLEAN), Optional.empty(), doc + "; by default as tls.enabled");
+    }
+
+    public static ConfigKey<Optional<Path>> clientCertificate(KeySection keys, String name, String client) {
+        return keys.key(name, optional(PATH), Optional.empty(),
+                "PEM file with the certificate that " + client
+                        + " shows if it is asked for one; it can replace the token; without a token, by default"
+                        + " tls.cert_path");
+    }
+
+    public static ConfigKey<Optional<Path>> clientKey(KeySection keys, String name, String certificate) {
+        return keys.key(name, optional(PATH), Optional.empty(), "PEM file with the private key of " + certificate);
+    }
+
+    public static ConfigKey<Optional<Path>> authorities(KeySection keys, String name, String servers) {
+        return keys.key(name, optional(PATH), Optional.empty(),
+                "PEM file with the CAs that sign the certificates of " + servers + "; by default tls.ca_path");
+    }
+}

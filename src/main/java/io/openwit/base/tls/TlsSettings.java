@@ -1,0 +1,36 @@
+package io.openwit.base.tls;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for the section `tls`, which stands in for the [TlsKeys] of each door and client.
+public final class TlsSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Boolean> TLS_ENABLED = SECTION.key(
+            "tls.enabled", BOOLEAN, false,
+            "whether all ports except that of gossip use TLS, and the connections to ingest nodes and storage too;"
+                    + " the keys of a single port or connection override this section");
+    public static final ConfigKey<Optional<Path>> TLS_CERTIFICATE = SECTION.key(
+            "tls.cert_path", optional(PATH), Optional.empty(),
+            "PEM file with the node's certificate, and those that signed it; read again when it changes");
+    public static final ConfigKey<Optional<Path>> TLS_KEY = SECTION.key(
+            "tls.key_path", optional(PATH), Optional.empty(),
+            "PEM file with the private key of tls.cert_path; read again when it changes");
+    public static final ConfigKey<Optional<Path>> TLS_SERVER_AUTHORITIES = SECTION.key(
+            "tls.ca_path", optional(PATH), Optional.empty(),
+            "PEM file with the CAs by which this node verifies the nodes that it calls; it lets no client in; by"
+                    + " default the JVM's trust store decides");
+    public static final ConfigKey<Optional<Path>> TLS_TENANT_AUTHORITIES = SECTION.key(
+            "tls.client_ca_path", optional(PATH), Optional.empty(),
+            "PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports"
+                    + " for nodes; read again when it changes" + TlsKeys.AS_TENANT);
+
+    private TlsSettings() {}
+}

@@ -1,0 +1,45 @@
+package io.openwit.config;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.PORT;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.list;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.tls.TlsKeys;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// The keys for the admin port and the probes.
+public final class AdminSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<String> ADMIN_BIND = SECTION.key(
+            "admin.bind", TEXT, "127.0.0.1",
+                    "address to listen on for /metrics, /health and /api");
+    public static final ConfigKey<Integer> ADMIN_PORT = SECTION.key("admin.port", PORT, 9600,
+            "port of the admin address; 0 picks a free port");
+    public static final ConfigKey<Optional<Path>> ADMIN_TOKEN_FILE = SECTION.key(
+            "admin.token_file", optional(PATH), Optional.empty(),
+            "with authentication: file with the token of operators, who may drain nodes and see the data of all"
+                    + " tenants; read again when it changes");
+    public static final ConfigKey<List<String>> ADMIN_ALLOWED_HOSTS = SECTION.key(
+            "admin.allowed_hosts", list(TEXT), List.of(),
+            "names, without a port, by which browsers may reach the admin address without TLS, besides addresses,"
+                    + " localhost and node.id; other programs may use any name");
+    public static final TlsKeys ADMIN_TLS = TlsKeys.ofDoor(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
+    public static final ConfigKey<Boolean> PROBES_ENABLED = SECTION.key(
+            "admin.probes.enabled", BOOLEAN, false,
+            "whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain"
+                    + " HTTP, without a token and without details");
+    public static final ConfigKey<String> PROBES_BIND = SECTION.key(
+            "admin.probes.bind", TEXT, "0.0.0.0", "address to listen on for probes");
+    public static final ConfigKey<Integer> PROBES_PORT = SECTION.key(
+            "admin.probes.port", PORT, 9601, "port for probes; 0 picks a free port");
+
+    private AdminSettings() {}
+}

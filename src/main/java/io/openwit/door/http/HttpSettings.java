@@ -1,0 +1,41 @@
+package io.openwit.door.http;
+
+import static io.openwit.base.keys.ValueType.ORIGIN;
+import static io.openwit.base.keys.ValueType.PORT;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.list;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.tls.TlsKeys;
+import java.util.List;
+
+/// The keys for the OTLP/HTTP door.
+public final class HttpSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<String> HTTP_BIND = SECTION.key(
+            "ingestion.http.bind", TEXT, "127.0.0.1",
+                    "address to listen on for OTLP over HTTP");
+    public static final ConfigKey<Integer> HTTP_PORT = SECTION.key(
+            "ingestion.http.port", PORT, 4318,
+                    "port for OTLP over HTTP; 0 picks a free port");
+    public static final ConfigKey<Integer> HTTP_MAX_REQUESTS = SECTION.key(
+            "ingestion.http.max_concurrent_requests", integer(1, 100_000), 1024,
+            "requests in flight at most; further ones get 503 with Retry-After");
+    public static final ConfigKey<Integer> HTTP_TIMEOUT_MS = SECTION.key(
+            "ingestion.http.request_timeout_ms", integer(100, 3_600_000), 30_000,
+            "milliseconds for a whole body to arrive; a slower client gets 503 with Retry-After");
+    public static final ConfigKey<Integer> HTTP_MAX_PAYLOAD_MB = SECTION.key(
+            "ingestion.http.max_payload_size_mb", integer(1, 512), 64,
+            "MiB of the largest body, both as it arrives and after decompression; a larger one gets 413");
+
+    public static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = SECTION.key(
+            "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
+            "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""
+                    + " stands for any text, and alone for all origins");
+    public static final TlsKeys HTTP_TLS = TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
+
+    private HttpSettings() {}
+}

@@ -1,0 +1,44 @@
+package io.openwit.follower.archive;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.MIB;
+import static io.openwit.base.keys.ValueType.TIB;
+import static io.openwit.base.keys.ValueType.choice;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import java.util.Optional;
+
+/// The keys for the archive.
+public final class ArchiveSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Boolean> ARCHIVE_ENABLED = SECTION.key(
+            "archive.enabled", BOOLEAN, true,
+                    "whether the archive, which is the long-term WAL, is written");
+    public static final ConfigKey<Optional<ObjectUrl>> ARCHIVE_URL = SECTION.key(
+            "archive.url", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute");
+    public static final ConfigKey<Integer> ARCHIVE_DAYS = SECTION.key(
+            "archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
+    public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = SECTION.key(
+            "archive.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
+            "largest size of the archive; beyond it the oldest days are deleted early; by default a fifth of the"
+                    + " volume");
+    public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_LAG = SECTION.key(
+            "archive.max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
+            "bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of"
+                    + " processing.wal.max_bytes");
+    public static final ConfigKey<OnLag> ARCHIVE_ON_LAG = SECTION.key(
+            "archive.on_lag", choice(OnLag.class), OnLag.GAP,
+            "gap: the archive skips batches and records the gap; backpressure: the WAL keeps them, and requests are"
+                    + " throttled when it is full");
+
+    private ArchiveSettings() {}
+}

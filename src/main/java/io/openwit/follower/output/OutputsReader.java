@@ -1,0 +1,129 @@
+package io.openwit.follower.output;
+
+import static java.util.stream.Collectors.joining;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.SettingsReader;
+import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.YamlForm;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.base.keys.YamlValue.Field;
+import io.openwit.base.keys.YamlValue.Fields;
+import io.openwit.base.keys.YamlValue.Text;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/// Reads the entries of `outputs`, and notes each mistake with its line. An entry with a mistake is left out.
+public final class OutputsReader {
+    static final ValueType<List<OutputEntry>> TYPE = new ValueType<>(
+            "a list of {name, otlp or flight, …}",
+            OutputsReader::read,
+            entries -> entries.stream().map(OutputEntry::toString).collect(joining(", ", "[", "]")),
+            false);
+
+    /// The name of the output of `--forward`.
+    private static final String FORWARD = "forward";
+
+    private static final String EXAMPLE = "{name: vendor, otlp: {endpoint: \"https://otlp.example\"}}";
+
+    private final Consumer<String> mistakes;
+
+    /// The names so far, in lower case, because a file system may ignore the case.
+    private final Set<String> names = new HashSet<>();
+
+    private OutputsReader(Consumer<String> mistakes) {
+        this.mistakes = mistakes;
+    }
+
+    private static List<OutputEntry> read(YamlValue value, YamlForm form) {
+        OutputsReader reader = new OutputsReader(form::placed);
+        List<OutputEntry> entries = new ArrayList<>();
+        List<YamlValue> items = form.items(value, "the outputs", "[" + EXAMPLE + "]");
+        for (int i = 0; i < items.size(); i++) {
+            if (items.get(i) instanceof Fields fields) {
+                String label = "[" + nameOf(fields).orElse(Integer.toString(i)) + "]";
+                reader.entry(fields, line -> form.place(line) + label).ifPresent(entries::add);
+            } else {
+                form.wrong(items.get(i).line(), "each entry must be a section such as " + EXAMPLE + ", not "
+                        + items.get(i).kind());
+            }
+        }
+        return List.copyOf(entries);
+    }
+
+    /// The entries, followed by one that sends all rows to a URL over HTTP.
+    ///
+    /// @param origin the option that gives the URL
+    public static List<OutputEntry> withForward(
+            List<OutputEntry> entries, String url, String origin, Consumer<String> mistakes) {
+        OutputsReader reader = new OutputsReader(mistakes);
+        entries.forEach(entry -> reader.names.add(entry.name().toLowerCase(Locale.ROOT)));
+        Fields fields = new Fields(
+                Map.of(
+                        OutputKeys.NAME.name(), new Field(new Text(FORWARD, 0), 0),
+                        OutputKeys.OTLP_ENDPOINT.name(), new Field(new Text(url, 0), 0)),
+                0);
+        List<OutputEntry> all = new ArrayList<>(entries);
+        reader.entry(fields, _ -> origin).ifPresent(all::add);
+        return List.copyOf(all);
+    }
+
+    /// Empty if the entry has no valid name.
+    private static Optional<String> nameOf(Fields entry) {
+        Field name = entry.values().get(OutputKeys.NAME.name());
+        return name != null && name.value() instanceof Text(String text, _)
+                ? Optional.of(text.strip()).filter(OutputTypes.NAME_FORM.asMatchPredicate())
+                : Optional.empty();
+    }
+
+    private Optional<OutputEntry> entry(Fields fields, IntFunction<String> place) {
+        String origin = place.apply(fields.line());
+        List<String> found = new ArrayList<>();
+        boolean hasOtlp = has(fields, OutputKeys.OTLP);
+        boolean hasFlight = has(fields, OutputKeys.FLIGHT);
+        SettingsReader reader = new SettingsReader(keys(hasOtlp, hasFlight), found::add);
+        reader.read(fields, place);
+        OutputEntry entry = new OutputEntry(reader.settings(), origin);
+
+        // After another mistake, such as a misspelt key, the endpoint may only seem to be missing.
+        if (found.isEmpty()
+                && entry.get(OutputKeys.OTLP_ENDPOINT).isEmpty()
+                && entry.get(OutputKeys.FLIGHT_ENDPOINT).isEmpty()) {
+            found.add(origin + ": an output needs otlp.endpoint or flight.endpoint");
+        }
+        if (hasOtlp && hasFlight) {
+            found.add(origin + ": an output has either otlp or flight: write one output for each backend");
+        }
+        if (!has(fields, OutputKeys.NAME.name())) {
+            found.add(origin + ": an output needs a name");
+        } else if (!entry.name().isEmpty() && !names.add(entry.name().toLowerCase(Locale.ROOT))) {
+            found.add(entry.where(OutputKeys.NAME) + "another output has the name " + entry.name()
+                    + "; names must differ in more than their letter case");
+        }
+        found.forEach(mistakes);
+        return found.isEmpty() ? Optional.of(entry) : Optional.empty();
+    }
+
+    private static boolean has(Fields entry, String section) {
+        return entry.values().keySet().stream().anyMatch(name -> isIn(section, name));
+    }
+
+    /// Leaves out the keys of the other kind of backend, so that they are neither suggested nor shown.
+    private static List<ConfigKey<?>> keys(boolean hasOtlp, boolean hasFlight) {
+        String other = hasOtlp ? OutputKeys.FLIGHT : OutputKeys.OTLP;
+        return OutputKeys.all().stream()
+                .filter(key -> hasOtlp == hasFlight || !isIn(other, key.name()))
+                .toList();
+    }
+
+    private static boolean isIn(String section, String name) {
+        return name.equals(section) || name.startsWith(section + ".");
+    }
+}

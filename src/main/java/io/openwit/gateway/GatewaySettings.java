@@ -1,0 +1,37 @@
+package io.openwit.gateway;
+
+import static io.openwit.base.keys.ValueType.KIB;
+import static io.openwit.base.keys.ValueType.MIB;
+import static io.openwit.base.keys.ValueType.TIB;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.size;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+
+/// The keys for the gateway's batches and buffers.
+public final class GatewaySettings {
+    public static final KeySection BATCHING = new KeySection();
+
+    public static final ConfigKey<Integer> BATCH_SIZE = BATCHING.key(
+            "ingestion.batching.batch_size", integer(1, 1 << 20), 8192,
+            "a batch closes when it has this many rows");
+    public static final ConfigKey<Long> BATCH_BYTES = BATCHING.key(
+            "ingestion.batching.batch_bytes", size(4 * KIB, 32 * MIB), 4 * MIB,
+            "a batch closes when it has this many bytes of OTLP, or earlier when its Arrow messages reach 4 MiB; a"
+                    + " larger request is split over several batches");
+    public static final ConfigKey<Integer> BATCH_TIMEOUT_MS = BATCHING.key(
+            "ingestion.batching.batch_timeout_ms", integer(1, 60_000), 200,
+            "a batch closes at the latest this many milliseconds after its first row; a small batch waits for further"
+                    + " requests for a twentieth of this time at most");
+
+    public static final KeySection BUFFER = new KeySection();
+
+    public static final ConfigKey<Integer> BUFFER_MESSAGES = BUFFER.key(
+            "processing.buffer.max_size_messages", integer(1, 1_000_000), 16_384,
+            "how many requests may wait for their answer; further ones are throttled");
+    public static final ConfigKey<Long> BUFFER_BYTES = BUFFER.key(
+            "processing.buffer.max_size_bytes", size(KIB, TIB), 128 * MIB,
+            "bytes of requests that are not answered yet, after decompression; further requests are throttled");
+    private GatewaySettings() {}
+}

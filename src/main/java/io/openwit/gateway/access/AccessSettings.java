@@ -1,0 +1,34 @@
+package io.openwit.gateway.access;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.PATH;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.optional;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for the authentication of clients.
+public final class AccessSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Boolean> AUTHENTICATION = SECTION.key(
+            "security.authentication.enabled", BOOLEAN, false, "whether clients need a token");
+    public static final ConfigKey<String> TOKEN_HEADER = SECTION.key(
+            "security.authentication.token_header", TEXT, "X-Auth-Token",
+            "header that may hold the token, besides Authorization: Bearer");
+    public static final ConfigKey<Optional<String>> TENANT_HEADER = SECTION.key(
+            "security.tenant_header", optional(TEXT), Optional.empty(),
+            "header that may name the tenant, besides X-OpenWit-Tenant, such as X-Scope-OrgID; by default none");
+    public static final ConfigKey<Optional<Path>> TOKENS_FILE = SECTION.key(
+            "security.authentication.tokens_file", optional(PATH), Optional.empty(),
+            "file with the SHA-256 hashes of the clients' tokens and the quotas of tenants; read again when it"
+                    + " changes");
+    public static final ConfigKey<Boolean> ALLOW_UNAUTHENTICATED = SECTION.key(
+            "security.allow_unauthenticated", BOOLEAN, false,
+            "whether ports without authentication may listen on addresses other than loopback");
+
+    private AccessSettings() {}
+}

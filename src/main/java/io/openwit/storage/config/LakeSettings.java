@@ -1,0 +1,55 @@
+package io.openwit.storage.config;
+
+import static io.openwit.base.keys.ValueType.GIB;
+import static io.openwit.base.keys.ValueType.HTTP_URL;
+import static io.openwit.base.keys.ValueType.MIB;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.TIB;
+import static io.openwit.base.keys.ValueType.choice;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ValueType.secret;
+import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.objects.ObjectUrl;
+import java.net.URI;
+import java.util.Optional;
+
+/// The keys for the lake.
+public final class LakeSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Optional<ObjectUrl>> LAKE_WAREHOUSE = SECTION.key(
+            "lake.warehouse", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, storage keeps its rows in Iceberg tables there, and not on its"
+                    + " own disk");
+    public static final ConfigKey<String> LAKE_NAMESPACE = SECTION.key(
+            "lake.namespace", TEXT, "openwit", "namespace of the tables logs, traces and metrics");
+    public static final ConfigKey<Integer> LAKE_COMMIT_SECONDS = SECTION.key(
+            "lake.commit_seconds", integer(1, 1_800), 60,
+            "seconds between two commits to a table; other engines see rows only after their commit");
+    public static final ConfigKey<Long> LAKE_QUERY_CACHE = SECTION.key(
+            "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
+            "room on the disk of storage for the files of the lake that queries read; a query that needs more is"
+                    + " refused");
+    public static final ConfigKey<MaintainedBy> LAKE_MAINTENANCE = SECTION.key(
+            "lake.maintenance", choice(MaintainedBy.class), MaintainedBy.INTERNAL,
+            "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
+                    + " or another engine does, and the node only drops old days");
+    public static final ConfigKey<Optional<String>> LAKE_ADVERTISE = SECTION.key(
+            "lake.advertise_address", optional(TEXT), Optional.empty(),
+            "HOST or HOST:PORT at which the queries of other storage nodes reach this one; by default the host of"
+                    + " storage_node.flight.bind_addr, and for 0.0.0.0 that of networking.advertise_address or else the"
+                    + " address of the machine's name");
+    public static final ConfigKey<Optional<URI>> LAKE_CATALOG = SECTION.key(
+            "lake.catalog.uri", optional(HTTP_URL), Optional.empty(),
+            "address of an Iceberg REST catalog; by default the JDBC catalog openwit in the Postgres of the nodes");
+    public static final ConfigKey<String> LAKE_CATALOG_PROPERTIES = SECTION.key(
+            "lake.catalog.properties.<name>", secret(TEXT), "",
+            "settings of Iceberg's REST client, such as warehouse, credential or token; their values are never shown");
+
+    private LakeSettings() {}
+}

@@ -1,0 +1,65 @@
+package io.openwit.wal.ingest;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.GIB;
+import static io.openwit.base.keys.ValueType.MIB;
+import static io.openwit.base.keys.ValueType.TIB;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.objects.ObjectUrl;
+import java.util.Optional;
+
+/// The keys for the dedup windows and the short-term WAL.
+public final class IngestSettings {
+    public static final KeySection DEDUP = new KeySection();
+
+    public static final ConfigKey<Boolean> DEDUP_ENABLED = DEDUP.key(
+            "processing.dedup_enabled", BOOLEAN, true, "whether repeated rows and requests are dropped");
+    public static final ConfigKey<Integer> DEDUP_WINDOW_SECONDS = DEDUP.key(
+            "processing.dedup_window_seconds", integer(1, 86_400), 300,
+            "seconds for which a row's fingerprint is remembered; time while the node is stopped does not count");
+    public static final ConfigKey<Optional<Integer>> DEDUP_MAX_ENTRIES = DEDUP.key(
+            "processing.dedup.max_entries", optional(integer(1024, 1 << 28)), Optional.empty(),
+            "row fingerprints that are remembered at most; beyond it the oldest are forgotten early, and counted; by"
+                    + " default as many as fit into memory.max_memory_gb, up to 8,388,608");
+    public static final ConfigKey<Optional<Integer>> DEDUP_MAX_REQUESTS = DEDUP.key(
+            "processing.dedup.max_requests", optional(integer(1024, 1 << 28)), Optional.empty(),
+            "fingerprints of requests that are remembered at most; through a gateway or in a cluster, a request takes"
+                    + " up to one for each resource; by default half as many as those of rows");
+    public static final ConfigKey<Integer> DEDUP_REQUEST_WINDOW_SECONDS = DEDUP.key(
+            "processing.dedup.request_window_seconds", integer(1, 604_800), 3600,
+            "seconds for which a request's fingerprint is remembered; time while the node is stopped does not count");
+    public static final ConfigKey<Boolean> DEDUP_TENANTS = DEDUP.key(
+            "processing.dedup.tenants.<tenant>.enabled", BOOLEAN, true,
+            "overrides processing.dedup_enabled for single tenants, such as {acme: {enabled: false}}");
+
+    public static final KeySection WAL = new KeySection();
+
+    public static final ConfigKey<Boolean> WAL_SYNC = WAL.key(
+            "processing.wal.sync_on_write", BOOLEAN, true,
+            "whether rows are forced to the disk before the answer; with false, a power cut loses acknowledged rows");
+    public static final ConfigKey<Optional<ObjectUrl>> WAL_COPY_URL = WAL.key(
+            "processing.wal.copy.url", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that");
+    public static final ConfigKey<Integer> WAL_COPY_KEEP_SECONDS = WAL.key(
+            "processing.wal.copy.keep_seconds", integer(1, 86_400), 600,
+            "how long the copy keeps a batch after storage and all outputs have answered it");
+    public static final ConfigKey<Long> WAL_SEGMENT_BYTES = WAL.key(
+            "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
+            "bytes of one file of the short-term WAL; a multiple of 4096");
+    public static final ConfigKey<Optional<Long>> WAL_MAX_BYTES = WAL.key(
+            "processing.wal.max_bytes", optional(size(8 * MIB, 1024 * TIB)), Optional.empty(),
+            "largest size of the short-term WAL; requests are throttled when it is full; by default half of the"
+                    + " volume");
+    public static final ConfigKey<Optional<Long>> WAL_RESERVE_BYTES = WAL.key(
+            "processing.wal.reserve_bytes", optional(size(0, TIB)), Optional.empty(),
+            "bytes of the volume that must stay free; requests are throttled when less is free; by default two"
+                    + " segments and the largest group of batches that is written at once");
+
+    private IngestSettings() {}
+}
