@@ -1,0 +1,147 @@
+package io.openwit.base.job;
+
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Work that is due again and again. The period counts from the end of a run.
+///
+/// ```
+/// Job.every(Duration.ofHours(1), clocks, this::deleteExpired)
+///         .retrying(Backoff.USUAL)
+///         .alarm(alarms, Alarm.ARCHIVE_BUCKET_FAILING, "retention", 2, e -> "nothing expires: " + e.getMessage());
+/// ```
+///
+/// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a mistake in
+/// the code, and leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
+public final class Job implements Stepper {
+    private static final Logger LOG = Logger.getLogger(Job.class.getName());
+
+    private final long periodNanos;
+    private final Clocks clocks;
+    private final Round round;
+    private final Wakeup wakeup = new Wakeup();
+    private final AtomicBoolean isAskedFor = new AtomicBoolean();
+    private Optional<Backoff> retry = Optional.empty();
+    private Optional<Alarming> alarming = Optional.empty();
+    private Function<IOException, String> detail =
+            e -> "a job of " + Thread.currentThread().getName() + " has failed, and is tried again: " + e.getMessage();
+    private long dueNanos;
+    private int failures;
+
+    /// Work that one call finishes.
+    public interface Task {
+        void run() throws IOException;
+    }
+
+    /// A bounded part of longer work.
+    public interface Round {
+        /// @return whether more is due at once
+        boolean run() throws IOException;
+    }
+
+    private record Alarming(Alarms alarms, Alarm alarm, String subject, int atFailures) {}
+
+    /// A job that is due at once, and then after each period.
+    public static Job every(Duration period, Clocks clocks, Task task) {
+        return inRounds(period, clocks, () -> {
+            task.run();
+            return false;
+        });
+    }
+
+    /// As [#every], but the period begins only when a round has left nothing to do.
+    public static Job inRounds(Duration period, Clocks clocks, Round round) {
+        return new Job(period, clocks, round);
+    }
+
+    private Job(Duration period, Clocks clocks, Round round) {
+        this.clocks = clocks;
+        this.round = round;
+        periodNanos = period.toNanos();
+        dueNanos = clocks.monotonicNanos();
+    }
+
+    /// Puts the next run off until this time has passed.
+    public Job after(Duration delay) {
+        dueNanos = clocks.monotonicNanos() + delay.toNanos();
+        return this;
+    }
+
+    /// Sets the pauses after failures. Without it, a failure is followed by the period.
+    public Job retrying(Backoff pauses) {
+        retry = Optional.of(pauses);
+        return this;
+    }
+
+    /// Sets the line that describes a failure.
+    public Job saying(Function<IOException, String> line) {
+        detail = line;
+        return this;
+    }
+
+    /// Raises an alarm at this number of consecutive failures. The next success clears it.
+    ///
+    /// @param subject empty for an alarm without subjects
+    public Job alarm(Alarms alarms, Alarm alarm, String subject, int atFailures, Function<IOException, String> line) {
+        alarming = Optional.of(new Alarming(alarms, alarm, subject, atFailures));
+        return saying(line);
+    }
+
+    /// Makes a run begin after this call, without a wait for the period or for the pause after a failure. Thread-safe.
+    public void runSoon() {
+        isAskedFor.set(true);
+        wakeup.wake();
+    }
+
+    public boolean isDue() {
+        return isAskedFor.get() || clocks.monotonicNanos() - dueNanos >= 0;
+    }
+
+    /// Runs the job if it is due.
+    @Override
+    public boolean step() {
+        if (!isDue()) {
+            return false;
+        }
+        isAskedFor.set(false);
+        long pauseNanos = periodNanos;
+        try {
+            boolean hasMore = round.run();
+            failures = 0;
+            alarming.ifPresent(its -> its.alarms.clear(its.alarm, its.subject));
+            pauseNanos = hasMore ? 0 : periodNanos;
+            return hasMore;
+        } catch (IOException e) {
+            pauseNanos = retry.map(pauses -> pauses.pauseNanos(failures)).orElse(periodNanos);
+            report(e);
+            return false;
+        } finally {
+            dueNanos = clocks.monotonicNanos() + pauseNanos;
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        wakeup.await(Math.clamp(dueNanos - clocks.monotonicNanos(), 0, maxNanos));
+    }
+
+    private void report(IOException failure) {
+        failures++;
+        Optional<Alarming> due = alarming.filter(its -> failures >= its.atFailures);
+        due.ifPresent(its -> its.alarms.raise(its.alarm, its.subject, detail.apply(failure)));
+        if (due.isEmpty() && failures == 1) {
+            LOG.log(alarming.isPresent() ? Level.INFO : Level.WARNING, detail.apply(failure));
+        }
+    }
+}
