@@ -1,5 +1,6 @@
 package io.openwit.admin;
 
+import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -11,7 +12,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The data behind the admin address, as the node provides it. Its methods are called on virtual threads, by several at
@@ -165,25 +165,6 @@ public record AdminApi(
         /// @throws IOException the batch cannot be moved; the message says why
         default boolean setAside(String id, Viewer viewer) throws IOException, InterruptedException {
             return false;
-        }
-    }
-
-    /// The result of letters that were sent again.
-    ///
-    /// @param reasons one line for each refused letter, for the first [#MAX_REASONS] of them
-    public record Redriven(long stored, long refused, List<String> reasons) {
-        static final int MAX_REASONS = 100;
-        static final Redriven NONE = new Redriven(0, 0, List.of());
-
-        public Redriven {
-            reasons = List.copyOf(reasons.subList(0, Math.min(MAX_REASONS, reasons.size())));
-        }
-
-        public Redriven plus(Redriven other) {
-            return new Redriven(
-                    stored + other.stored,
-                    refused + other.refused,
-                    Stream.concat(reasons.stream(), other.reasons.stream()).limit(MAX_REASONS).toList());
         }
     }
 

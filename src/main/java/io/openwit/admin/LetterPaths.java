@@ -4,8 +4,8 @@ import static io.openwit.admin.Answers.error;
 import static io.openwit.admin.Answers.json;
 
 import io.openwit.admin.AdminApi.Letters;
-import io.openwit.admin.AdminApi.Redriven;
 import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.base.deadletter.Redriven;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

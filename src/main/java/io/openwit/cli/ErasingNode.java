@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.admin.erase.Place;
+import io.openwit.base.erase.Place;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;

@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.admin.erase.Place;
+import io.openwit.base.erase.Place;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberRole;

@@ -1,4 +1,14 @@
-/// What gets every batch of the WAL, at its own pace.
+/// What gets every batch of the WAL, at its own pace. Read [Following] first.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `handoff` | the one loop that sends batches until they are answered, and its wires for Flight and OTLP |
+/// | `output` | the recipients of that loop, storage and the outputs, with their settings and gaps |
+/// | `letters` | the batches that a recipient has refused |
+/// | `archive` | the long-term WAL, on the disk and in a bucket |
+/// | `copy` | the copy of the WAL in a bucket, for which answers wait |
+/// | `metastore` | batch ids, positions and states in Postgres |
+/// | `loss` | the comparison of Postgres with the recipients, which raises the alarms of lost rows |
 @NullMarked
 package io.openwit.follower;
 

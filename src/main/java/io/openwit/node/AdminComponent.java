@@ -8,6 +8,8 @@ import io.openwit.admin.ConsolePage;
 import io.openwit.admin.NodeStatus;
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.KeptLetters;
+import io.openwit.admin.api.LetterPrinter;
+import io.openwit.admin.api.RefusedBatches;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.api.SchemaPage;
 import io.openwit.admin.console.rejects.RejectPages;
@@ -16,6 +18,7 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.AdminSettings;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.wal.ingest.IngestSettings;
@@ -58,7 +61,8 @@ final class AdminComponent {
 
     void show(IngestComponent ingest) {
         batches = Optional.of(ingest.metadata().pages());
-        letters.addAll(ingest.letters());
+        LetterPrinter printer = new LetterPrinter();
+        ingest.letters().forEach(kind -> letters.add(new RefusedBatches(kind, printer)));
         show(AdminPath.TAIL, new TailPage(ingest.node().wal(), ingest.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }

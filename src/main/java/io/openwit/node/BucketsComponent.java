@@ -1,23 +1,25 @@
 package io.openwit.node;
 
 import io.openwit.admin.backup.Restore;
-import io.openwit.admin.erase.Bucket;
-import io.openwit.admin.erase.Bucket.Kind;
-import io.openwit.admin.erase.ErasureNotes;
-import io.openwit.admin.erase.ErasureNotes.Note;
-import io.openwit.admin.erase.Erasures;
-import io.openwit.admin.erase.UsedBuckets;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.Bucket;
+import io.openwit.base.erase.Bucket.Kind;
+import io.openwit.base.erase.ErasureNotes;
+import io.openwit.base.erase.ErasureNotes.Note;
+import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.UsedBuckets;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.bucket.ShippedMarks;
+import io.openwit.follower.archive.run.ArchiveFollowing;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
@@ -83,7 +85,7 @@ final class BucketsComponent {
         if (disk.exists(data.resolve("wal-copy"))) {
             traces.add(new Bucket(Kind.COPY, Bucket.UNKNOWN));
         }
-        ShippedMarks.lastUrl(disk, ArchiveComponent.directory(wiring), Bucket.UNKNOWN)
+        ShippedMarks.lastUrl(disk, ArchiveFollowing.directory(wiring), Bucket.UNKNOWN)
                 .ifPresent(url -> traces.add(new Bucket(Kind.ARCHIVE, url)));
         return traces;
     }

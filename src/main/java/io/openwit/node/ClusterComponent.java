@@ -8,6 +8,7 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;

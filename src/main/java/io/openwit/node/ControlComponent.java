@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.Thresholds;

@@ -3,15 +3,16 @@ package io.openwit.node;
 import io.openwit.admin.AdminApi;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.erase.ErasurePages;
-import io.openwit.admin.erase.Erasures;
 import io.openwit.admin.erase.InputLetterEraser;
 import io.openwit.admin.erase.LakeEraser;
 import io.openwit.admin.erase.Neighbours;
 import io.openwit.admin.erase.QuarantineCheck;
 import io.openwit.admin.erase.StorageEraser;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -60,12 +61,11 @@ final class ErasureComponent {
         erasures.add(new LakeEraser(storage.orElseThrow(), lake, erasures));
     }
 
-    void add(HandoffComponent handoff) {
-        handoff.forEachEndpoint((_, config, _) -> {
-            if (config.inside().isEmpty()) {
-                endpoints.add(config);
-            }
-        });
+    /// Names an endpoint that gets rows from this node.
+    void add(HandoffConfig endpoint) {
+        if (endpoint.inside().isEmpty()) {
+            endpoints.add(endpoint);
+        }
     }
 
     void add(RefusedInput refused) {

@@ -11,9 +11,11 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.Release;
+import io.openwit.base.process.Wiring;
 import io.openwit.door.DoorSettings;
 import io.openwit.door.http.HttpSettings;
 import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.follower.Following;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.limits.Quota;
@@ -55,7 +57,7 @@ final class FlowComponent {
         FlowParts parts = new FlowParts(
                 hasGateway,
                 ingest.map(own -> own.node().wal()),
-                ingest.map(IngestComponent::followerParts).orElse(List.of()),
+                ingest.map(own -> own.followers().collect(Following::parts)).orElse(List.of()),
                 admin.hasStorage(),
                 quotas,
                 tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));

@@ -5,6 +5,7 @@ import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.ZeroSeries;

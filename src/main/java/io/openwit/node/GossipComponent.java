@@ -8,6 +8,7 @@ import io.openwit.base.model.Member;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;

@@ -9,6 +9,7 @@ import io.openwit.base.model.RowMask;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.wire.bulk.BulkClient;
 import io.openwit.wire.bulk.BulkClientConfig;

@@ -7,6 +7,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.DirectConnection;
 import io.openwit.cluster.StandaloneRoutes;

@@ -4,6 +4,7 @@ import io.openwit.admin.AdminApi.KafkaPage;
 import io.openwit.admin.api.KafkaPages;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.KafkaRules;
 import io.openwit.door.kafka.KafkaClient;
 import io.openwit.door.kafka.KafkaConfig;

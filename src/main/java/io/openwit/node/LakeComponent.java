@@ -3,6 +3,7 @@ package io.openwit.node;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.MaintainedBy;

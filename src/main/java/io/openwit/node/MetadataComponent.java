@@ -8,6 +8,7 @@ import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.ControlTables;
 import io.openwit.config.rules.PostgresRules;

@@ -9,6 +9,7 @@ import io.openwit.base.postgres.PostgresPrograms;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Release;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.metastore.EpochNote;
 import java.io.IOException;

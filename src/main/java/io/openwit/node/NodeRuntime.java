@@ -10,16 +10,20 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.DiskWatch;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.StopSteps;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.NodeTls;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.StoredNodeId;
+import io.openwit.config.rules.TlsOpening;
 import io.openwit.wire.columnar.codec.CompressionCodecs;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
@@ -89,10 +93,9 @@ public final class NodeRuntime {
         ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
         stops.add("tasks", virtualThreads::shutdownNow);
         StopWatch stopWatch = watchStop(clocks, counting);
-        NodeTls tls = NodeTls.open(config, clocks, counting);
+        NodeTls tls = TlsOpening.open(config, clocks, counting);
         Wiring wiring = new Wiring(
                 config,
-                memory,
                 directory,
                 clocks,
                 counting,
@@ -109,7 +112,7 @@ public final class NodeRuntime {
         wiring.loops().start("disk-watch", new DiskWatch(new FileDisk(), directory.path(), clocks, counting.metrics()));
         counting.metrics().buildInfo.addLabelValues(Release.version(), wiring.role().label());
         startAudit(wiring);
-        Startup startup = new Startup(wiring, goodbyes, stops);
+        Startup startup = new Startup(wiring, memory, goodbyes, stops);
         isReady = startup::isReady;
         startup.run();
         followerLag = startup.followerLag();

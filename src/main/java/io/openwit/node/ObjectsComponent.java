@@ -7,6 +7,7 @@ import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeRules;
 import java.io.IOException;
 import java.util.Optional;

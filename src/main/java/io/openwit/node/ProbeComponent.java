@@ -4,6 +4,7 @@ import io.openwit.admin.ProbeServer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.StopSteps;
 import io.openwit.config.AdminSettings;
 import java.io.InterruptedIOException;

@@ -3,27 +3,26 @@ package io.openwit.node;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.RefusedInput;
-import io.openwit.admin.erase.Bucket;
+import io.openwit.base.erase.Bucket;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.StopSteps;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.StartEpoch;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.door.DoorSettings;
-import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.Following;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -32,6 +31,7 @@ import java.util.function.Supplier;
 /// stops in reverse order, also after a start that has failed halfway. Used once, by one thread.
 final class Startup {
     private final Wiring wiring;
+    private final MemoryPlan memory;
     private final StopSteps goodbyes;
     private final StopSteps stops;
     private final Credentials credentials;
@@ -50,8 +50,10 @@ final class Startup {
     /// Reads the tokens files, and the erasures of earlier starts.
     ///
     /// @param goodbyes run before all of `stops`, and announce the stop
-    Startup(Wiring wiring, StopSteps goodbyes, StopSteps stops) throws CommandException, IOException {
+    Startup(Wiring wiring, MemoryPlan memory, StopSteps goodbyes, StopSteps stops)
+            throws CommandException, IOException {
         this.wiring = wiring;
+        this.memory = memory;
         this.goodbyes = goodbyes;
         this.stops = stops;
         credentials = new Credentials(
@@ -216,7 +218,7 @@ final class Startup {
     /// fail any more, because an earlier start may only be paused.
     private void replacePredecessor(ClusterComponent cluster, IngestComponent ingest) throws InterruptedException {
         cluster.announceEpoch(ingest.node().epoch());
-        ingest.replacePredecessor();
+        ingest.followers().takeOver();
     }
 
     /// The same for a node without a WAL, which takes its epoch from the clock.
@@ -227,8 +229,8 @@ final class Startup {
     /// @param ownToken operators restore batches to the storage of this process with it
     private StorageComponent startStorage(Optional<String> ownToken) throws CommandException, IOException {
         Optional<LakeComponent> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
-        StorageComponent storage =
-                StorageComponent.start(wiring, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
+        StorageComponent storage = StorageComponent.start(
+                wiring, memory, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
         stops.add("storage", storage::stop);
         lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store(), erasure)::run));
         admin.show(storage);
@@ -249,29 +251,19 @@ final class Startup {
             Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();
-        HandoffComponent.Target target = new HandoffComponent.Target(
-                storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
-                        .orElseGet(() -> FlightEndpoints.of(wiring.config())),
-                wiring.get(HandoffSettings.FLIGHT_TOKEN_FILE),
-                storage.map(StorageComponent::inside));
-        Optional<ObjectStore> bucket = buckets.open(Bucket.Kind.ARCHIVE, objects);
-        Optional<CopyComponent.Surroundings> ofCopy = buckets.open(Bucket.Kind.COPY, objects)
-                .map(store -> new CopyComponent.Surroundings(
-                        store,
-                        () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos())
-                                .orElse(OptionalLong.empty())));
+        FollowerList followers = new FollowerList(wiring, metadata, storage, buckets, objects);
         buckets.obeyNotes();
-        IngestComponent ingest = IngestComponent.start(wiring, metadata, target, gateways, erasure, bucket, ofCopy);
+        IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
         stops.add("ingest node", ingest::stop);
         metadata.noteEpoch(ingest.node().epoch());
-        followerLag = ingest::lagBytes;
+        followerLag = ingest.followers()::lagBytes;
         admin.show(ingest);
         flow.show(ingest);
         cluster.state().countWaiting(ingest.node()::waiting);
         cluster.state().countUse(ingest.node()::usedShare);
         cluster.drain().onChange(ingest.node()::drain);
-        cluster.drain().waitFor(ingest::isEmpty);
-        cluster.drain().nameLaggards(ingest::laggards);
+        cluster.drain().waitFor(() -> ingest.node().waiting() == 0 && ingest.followers().areDrained());
+        cluster.drain().nameLaggards(() -> ingest.followers().collect(Following::laggards));
         followDrain(cluster, Optional.of(ingest.metadata()));
         return ingest;
     }
@@ -350,11 +342,11 @@ final class Startup {
     }
 
     private void watchForSuccessor(ClusterComponent cluster, IngestComponent ingest, Optional<KafkaDoor> kafka) {
-        ingest.watchForSuccessor(cluster.members(), () -> {
+        Loops.Group watch = ingest.watchForSuccessor(cluster.members(), () -> {
             cluster.state().leave();
             // The partitions go to other members of the group. Here their records would wait for ever.
             kafka.ifPresent(door -> wiring.virtualThreads().execute(door::stop));
         });
-        stops.add("successor", ingest::stopWatchingForSuccessor);
+        stops.add("successor", watch::stop);
     }
 }

@@ -13,9 +13,11 @@ import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorage;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.RetentionRules;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.StorageInside;
@@ -29,6 +31,7 @@ import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
 import io.openwit.storage.publish.LakeWatch;
+import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -69,7 +72,8 @@ final class StorageComponent {
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
     static StorageComponent start(
-            Wiring wiring, Optional<Lake> lake, Optional<Predicate<String>> tokens, ErasureComponent erasure)
+            Wiring wiring, MemoryPlan memory, Optional<Lake> lake, Optional<Predicate<String>> tokens,
+            ErasureComponent erasure)
             throws IOException, CommandException {
         HostPort bind = wiring.get(StorageSettings.STORAGE_BIND);
         StorageConfig config = StorageConfig.of(wiring.directory().resolve("storage"), bind.host(), bind.port())
@@ -77,7 +81,7 @@ final class StorageComponent {
                         Duration.ofSeconds(wiring.get(StorageSettings.STORAGE_FLUSH_SECONDS)),
                         wiring.get(StorageSettings.STORAGE_FLUSH_ROWS))
                 .withSql(
-                        wiring.memory().sqlBytes(),
+                        memory.sqlBytes(),
                         wiring.get(StorageSettings.STORAGE_SQL_THREADS),
                         Duration.ofSeconds(wiring.get(StorageSettings.STORAGE_SQL_TIMEOUT)),
                         wiring.get(StorageSettings.STORAGE_SQL_ROWS))
@@ -124,7 +128,7 @@ final class StorageComponent {
                 RetentionRules.days(wiring.config()),
                 wiring.get(StorageSettings.STORAGE_MAX_BYTES).orElse(RetentionConfig.NO_LIMIT),
                 RetentionRules.maxBytesOfTenants(wiring.config()),
-                wiring.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? IngestComponent.reserveBytes(wiring) : 0);
+                wiring.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? IngestSettings.reserveBytes(wiring.config()) : 0);
     }
 
     private StorageComponent(Wiring wiring, StorageNode storage) {

@@ -3,6 +3,7 @@ package io.openwit.node;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;

@@ -11,8 +11,9 @@ import io.openwit.admin.AdminApi.BatchPage;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.admin.QueryRefusedException.Kind;
 import io.openwit.admin.erase.ErasurePages;
-import io.openwit.admin.erase.Erasures;
 import io.openwit.admin.erase.Neighbours;
+import io.openwit.base.deadletter.Redriven;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
@@ -470,14 +471,14 @@ class AdminServerTest {
         }
 
         @Override
-        public AdminApi.Redriven redrive(List<String> ids, Viewer viewer) throws IOException {
+        public Redriven redrive(List<String> ids, Viewer viewer) throws IOException {
             if (letters.containsKey("away")) {
                 throw new IOException("its endpoint is away");
             }
             List<String> chosen = letters.keySet().stream()
                     .filter(id -> has(id, viewer) && (ids.isEmpty() || ids.contains(id))).toList();
             sent.addAll(chosen);
-            return new AdminApi.Redriven(chosen.size(), 0, List.of());
+            return new Redriven(chosen.size(), 0, List.of());
         }
 
         /// Only batches whose names begin with `w` are waiting.

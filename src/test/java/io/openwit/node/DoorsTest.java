@@ -8,6 +8,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
+import io.openwit.base.process.Doors;
 import io.openwit.config.AdminSettings;
 import io.openwit.door.grpc.GrpcSettings;
 import io.openwit.door.http.HttpSettings;

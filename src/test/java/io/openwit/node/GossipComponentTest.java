@@ -12,15 +12,17 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.config.rules.MemoryPlan;
+import io.openwit.config.rules.TlsOpening;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -61,7 +63,6 @@ class GossipComponentTest {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         return new Wiring(
                 config,
-                MemoryPlan.ofProcess(config),
                 DataDirectory.open(directory.resolve(node)),
                 clocks,
                 telemetry,
@@ -69,7 +70,7 @@ class GossipComponentTest {
                 new SecureRandom(),
                 new Loops(telemetry, Duration.ofSeconds(1)),
                 new Doors(),
-                NodeTls.open(config, clocks, telemetry),
+                TlsOpening.open(config, clocks, telemetry),
                 new StopWatch(Duration.ofSeconds(20), Duration.ofSeconds(3), new SystemClocks()),
                 what -> {
                     throw new AssertionError(what);

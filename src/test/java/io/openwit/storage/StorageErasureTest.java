@@ -3,7 +3,7 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.admin.erase.Erasures;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.TenantId;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.openwit.admin.AdminApi.Redriven;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kept;
+import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;

@@ -1,20 +1,15 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi.Redriven;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Clocks;
-import io.openwit.base.process.Loops;
-import io.openwit.base.telemetry.Metrics;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.SetAside;
-import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.letters.RecipientLetters;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -34,9 +28,6 @@ import org.jspecify.annotations.Nullable;
 /// The batches that storage or one output has refused, and what the admin address does with them. The letter of an
 /// output has the id `BATCH@NAME`, and is also found by the id of its batch. Thread-safe.
 public final class RefusedBatches implements KeptLetters {
-    private static final String SENDER = "dead-letter-sender";
-    private static final String SCRUB = "dead-letter-scrub";
-
     /// A handoff sets a batch aside in its next step, unless its disk or thread hangs.
     private static final int SET_ASIDE_SECONDS = 30;
 
@@ -45,67 +36,22 @@ public final class RefusedBatches implements KeptLetters {
 
     private final Optional<String> output;
 
-    /// Follows the batch in the id of a letter, and the names of the threads; empty for storage.
     private final String suffix;
 
     /// Precedes a message for the operator; empty for storage.
     private final String whose;
 
     private final BatchLetters letters;
-    private final LetterSender sender;
+    private final RecipientLetters sender;
     private final LetterPrinter printer;
-    private final Clocks clocks;
-    private final Instant openedAt;
-    private final List<Handoff> handoffs = new CopyOnWriteArrayList<>();
 
-    /// @param output empty for storage
-    public RefusedBatches(
-            Optional<String> output, BatchLetters letters, LetterRoute route, LetterPrinter printer, Clocks clocks) {
-        this.output = output;
-        this.letters = letters;
+    public RefusedBatches(RecipientLetters sender, LetterPrinter printer) {
+        this.sender = sender;
         this.printer = printer;
-        this.clocks = clocks;
-        suffix = output.map(name -> "@" + name).orElse("");
+        output = sender.output();
+        letters = sender.letters();
+        suffix = sender.suffix();
         whose = output.map(name -> "output " + name + ": ").orElse("");
-        sender = new LetterSender(letters, route, clocks);
-        openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
-    }
-
-    /// Adds a handoff that writes to these letters, and can therefore set batches aside.
-    public void takeFrom(Handoff handoff) {
-        handoffs.add(handoff);
-    }
-
-    /// Begins to check the files, and to send letters again without an operator if their route allows that.
-    public void start(Loops loops, Metrics metrics) {
-        loops.start(SCRUB + suffix, new PacedScrub(letters, clocks, metrics.deadLetterBytesScrubbed::inc));
-        sender.timed().ifPresent(timed -> loops.start(SENDER + suffix, timed));
-    }
-
-    /// Stops the threads, and returns whether they have ended.
-    public boolean stop(Loops loops, Duration limit) {
-        sender.stop(limit);
-        boolean hasScrubEnded = loops.stop(SCRUB + suffix, limit);
-        return loops.stop(SENDER + suffix, limit) && hasScrubEnded;
-    }
-
-    public BatchLetters letters() {
-        return letters;
-    }
-
-    /// The batches that the metastore shows as FAILED.
-    public List<FailedBatch> failed() {
-        List<FailedBatch> failed = new ArrayList<>(failed(letters.all(), output));
-        letters.damaged().forEach(
-                (batch, what) -> failed.add(new FailedBatch(batch, output, "unknown", what, openedAt)));
-        return failed;
-    }
-
-    /// @param output empty for storage
-    public static List<FailedBatch> failed(List<BatchLetter> letters, Optional<String> output) {
-        return letters.stream()
-                .map(letter -> new FailedBatch(letter.batch(), output, letter.stage(), letter.reason(), letter.at()))
-                .toList();
     }
 
     @Override
@@ -249,7 +195,7 @@ public final class RefusedBatches implements KeptLetters {
         if (batch.isEmpty()) {
             return false;
         }
-        for (Handoff handoff : handoffs) {
+        for (Handoff handoff : sender.handoffs()) {
             SetAside result;
             try {
                 result = handoff.setAside(batch.get(), viewer::maySee).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);

@@ -1,6 +1,10 @@
 package io.openwit.admin.erase;
 
 import io.openwit.admin.AdminApi;
+import io.openwit.base.erase.Bucket;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;

@@ -1,6 +1,9 @@
 package io.openwit.admin.erase;
 
 import io.openwit.base.deadletter.LetterQueue;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Place;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.openwit.admin.erase;
 
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Place;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.files.StoredTenant;

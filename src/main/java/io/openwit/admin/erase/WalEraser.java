@@ -1,5 +1,9 @@
 package io.openwit.admin.erase;
 
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.Place;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.TenantId;

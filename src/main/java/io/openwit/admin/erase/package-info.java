@@ -1,5 +1,4 @@
-/// Erases a tenant on one node: records the order, and lets each owner of data delete its part until all are done, also
-/// across a crash. Read [io.openwit.admin.erase.Erasures] first.
+/// The pages with which `openwit erase` orders an erasure, and the erasers that reach across packages.
 @NullMarked
 package io.openwit.admin.erase;
 

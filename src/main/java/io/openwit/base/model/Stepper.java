@@ -1,5 +1,7 @@
 package io.openwit.base.model;
 
+import java.util.concurrent.locks.LockSupport;
+
 /// A component that owns state and works in bounded steps.
 ///
 /// A named thread of `node` calls [#step] in a loop, and [#awaitWork] after each step that did nothing. A simulation
@@ -13,5 +15,7 @@ public interface Stepper {
     boolean step();
 
     /// Returns when there may be work, and after `maxNanos` at the latest.
-    void awaitWork(long maxNanos);
+    default void awaitWork(long maxNanos) {
+        LockSupport.parkNanos(this, maxNanos);
+    }
 }

@@ -7,10 +7,14 @@ import io.openwit.base.telemetry.LoopTimes;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -115,6 +119,46 @@ public final class Loops {
     /// Lets every loop that still runs end after its current step, without waiting for that.
     public void endRemaining() {
         loops.values().forEach(loop -> loop.stopping = true);
+    }
+
+    /// @param limit gives the time that one thread may take to end
+    public Group group(Supplier<Duration> limit) {
+        return new Group(limit);
+    }
+
+    /// Loops that stop together, the last one first.
+    public final class Group {
+        private final Supplier<Duration> limit;
+        private final List<String> running = new ArrayList<>();
+
+        private Group(Supplier<Duration> limit) {
+            this.limit = limit;
+        }
+
+        /// Starts a thread with this name.
+        public void start(String name, Stepper stepper) {
+            Loops.this.start(name, stepper);
+            running.addFirst(name);
+        }
+
+        /// Starts a thread whose loop ends when a step throws. `onFailure` then decides what happens.
+        public void startCritical(String name, Stepper stepper, Consumer<Throwable> onFailure) {
+            Loops.this.startCritical(name, stepper, onFailure);
+            running.addFirst(name);
+        }
+
+        /// Ends each loop after its current step, and waits for that.
+        ///
+        /// @return whether all have ended in time
+        public boolean stop() {
+            return stop(limit.get());
+        }
+
+        /// As [#stop()], for work that is not worth a long wait.
+        public boolean stop(Duration atMost) {
+            running.removeIf(name -> Loops.this.stop(name, Collections.min(List.of(atMost, limit.get()))));
+            return running.isEmpty();
+        }
     }
 
     /// The work of one thread.

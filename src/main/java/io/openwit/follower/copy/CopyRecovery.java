@@ -12,6 +12,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.output.CopyTarget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

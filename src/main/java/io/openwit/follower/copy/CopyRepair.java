@@ -5,6 +5,7 @@ import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.StorageDebt;
 import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.output.CopyTarget;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
 import java.io.IOException;

@@ -10,6 +10,7 @@ import io.openwit.follower.handoff.OutputResender.RowResults;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.UniqueRows;
 import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.output.CopyTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;

@@ -5,6 +5,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.output.CopyTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

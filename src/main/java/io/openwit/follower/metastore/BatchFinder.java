@@ -4,6 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.metastore.BatchInfo.AtOutput;
 import io.openwit.follower.metastore.BatchInfo.Failure;
 import io.openwit.follower.metastore.BatchInfo.OutputState;

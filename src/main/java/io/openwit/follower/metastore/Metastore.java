@@ -10,6 +10,7 @@ import io.openwit.base.postgres.StaleNodeException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;

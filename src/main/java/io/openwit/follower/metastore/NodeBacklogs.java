@@ -2,6 +2,7 @@ package io.openwit.follower.metastore;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.follower.WatchedPosition;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

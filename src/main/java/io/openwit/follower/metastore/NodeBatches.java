@@ -5,6 +5,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.follower.WatchedPosition;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

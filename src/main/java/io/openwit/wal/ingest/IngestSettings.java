@@ -9,9 +9,18 @@ import static io.openwit.base.keys.ValueType.optional;
 import static io.openwit.base.keys.ValueType.size;
 import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /// The keys for the dedup windows and the short-term WAL.
@@ -61,5 +70,45 @@ public final class IngestSettings {
             "bytes of the volume that must stay free; requests are throttled when less is free; by default two"
                     + " segments and the largest group of batches that is written at once");
 
+    /// Limits the bytes of batches that wait for the WAL writer. Further requests are throttled, which keeps the
+    /// latency flat.
+    private static final long MAX_QUEUE_BYTES = 32L << 20;
+
+    /// Room for the largest group of batches. The default reserve of the volume is this and two segments.
+    private static final long LARGEST_GROUP_BYTES = 64L << 20;
+
+    private static final int MIN_SEGMENTS = 4;
+
     private IngestSettings() {}
+
+    /// The bytes of the volume that the WAL keeps free.
+    public static long reserveBytes(Config config) {
+        long segment = config.get(WAL_SEGMENT_BYTES);
+        return config.get(WAL_RESERVE_BYTES).orElse(2 * segment + Math.min(segment, LARGEST_GROUP_BYTES));
+    }
+
+    /// @param directory the data directory
+    public static IngestConfig read(Config config, Path directory, int maxRows, int maxRequests, long tailBytes)
+            throws IOException {
+        long volume = Files.getFileStore(directory).getTotalSpace();
+        long segment = config.get(WAL_SEGMENT_BYTES);
+        Map<TenantId, Boolean> dedupOfTenant = new HashMap<>();
+        config.all(DEDUP_TENANTS)
+                .forEach((tenant, enabled) -> dedupOfTenant.put(new TenantId(tenant), enabled));
+        return new IngestConfig(
+                directory,
+                config.get(NodeSettings.NODE_ID_KEY),
+                segment,
+                config.get(WAL_MAX_BYTES).orElse(Math.max(MIN_SEGMENTS * segment, volume / 2)),
+                reserveBytes(config),
+                config.get(WAL_SYNC),
+                config.get(DEDUP_ENABLED),
+                dedupOfTenant,
+                Duration.ofSeconds(config.get(DEDUP_WINDOW_SECONDS)),
+                maxRows,
+                Duration.ofSeconds(config.get(DEDUP_REQUEST_WINDOW_SECONDS)),
+                maxRequests,
+                MAX_QUEUE_BYTES,
+                tailBytes);
+    }
 }

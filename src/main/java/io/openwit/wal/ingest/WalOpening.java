@@ -1,8 +1,14 @@
 package io.openwit.wal.ingest;
 
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.UnreadableSectorException;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Erased;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
 import io.openwit.wal.LostSectors;
+import io.openwit.wal.Wal;
 import io.openwit.wal.WalFullException;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +31,35 @@ public final class WalOpening {
     }
 
     private WalOpening() {}
+
+    /// Recovers the WAL and the dedup windows.
+    ///
+    /// @param epochFloor the epoch of this start is higher
+    /// @throws CommandException the disk is broken
+    public static IngestNode open(Wiring wiring, IngestConfig config, Disk disk, long epochFloor, Erased erased)
+            throws IOException, CommandException, InterruptedException {
+        String failed = "the WAL in " + config.walDirectory()
+                + " failed: data that was not forced was not acknowledged; repair the disk and start again";
+        Runnable onPoison = () -> wiring.fatal().accept(failed);
+        try {
+            Disk walDisk = new LostSectors(disk, config.walDirectory(), wiring.clocks());
+            Wal wal = retry(wiring.clocks(), () -> IngestNode.openWal(
+                    config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
+            wal.obey(erased);
+            try {
+                return retry(wiring.clocks(), () -> IngestNode.over(
+                        wal, config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), onPoison));
+            } catch (IOException | RuntimeException | InterruptedException e) {
+                wal.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            if (DiskError.isBroken(e)) {
+                throw CommandException.poisoned(failed + ": " + e.getMessage(), e);
+            }
+            throw e;
+        }
+    }
 
     /// Opens the WAL, and waits if the disk is not ready. If the volume has no room for the first segment, it waits as
     /// long as it takes, so that freeing room is all that the operator has to do. If a place cannot be read, it waits

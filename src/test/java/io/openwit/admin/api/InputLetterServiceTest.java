@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.admin.AdminApi.Redriven;
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kind;
+import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;

@@ -20,6 +20,7 @@ import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.Skipping;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.output.CopyTarget;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
 import io.openwit.simulation.SimulatedDisk;

@@ -9,6 +9,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.output.CopyTarget;
 import io.openwit.wire.columnar.read.BatchOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -13,6 +13,7 @@ import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.PostgresTemplate;
 import io.openwit.base.postgres.StaleNodeException;
+import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.metastore.BatchInfo.State;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.follower.metastore.NodeBacklogs.FollowerLag;

@@ -13,6 +13,7 @@ import io.openwit.base.postgres.PostgresTemplate;
 import io.openwit.base.postgres.SharedKey;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;

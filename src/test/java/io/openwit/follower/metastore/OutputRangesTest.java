@@ -14,6 +14,7 @@ import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.loss.OutputLossWatch;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.guards.Effort;

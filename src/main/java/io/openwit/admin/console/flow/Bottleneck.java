@@ -11,9 +11,9 @@ import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
 import io.openwit.admin.console.flow.FlowVerdict.Grade;
-import io.openwit.admin.console.flow.FollowerPart.Kind;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.follower.FollowerPart;
 import io.openwit.follower.copy.CopyFollower;
 import java.util.Collection;
 import java.util.Comparator;
@@ -97,7 +97,7 @@ final class Bottleneck {
     private Optional<FlowVerdict> failing(boolean isVital) {
         return furthestBehind(isVital, follower -> follower.failure().isPresent()).map(follower -> {
             FollowerPart part = follower.part();
-            boolean isStorageInside = part.kind() == Kind.HANDOFF && stands(Alarm.STORAGE_WRITE_FAILED);
+            boolean isStorageInside = part.isToStorage() && stands(Alarm.STORAGE_WRITE_FAILED);
             String cause = isStorageInside ? "Storage cannot write" : failure(part, follower.failure().orElseThrow());
             return new FlowVerdict(
                     isVital ? Grade.BAD : Grade.WARN,
@@ -159,7 +159,7 @@ final class Bottleneck {
             FollowerPart part = follower.part();
             Optional<Load> storage = flow.storage()
                     .map(StorageFlow::load)
-                    .filter(load -> part.kind() == Kind.HANDOFF && load.busy() >= SATURATED);
+                    .filter(load -> part.isToStorage() && load.busy() >= SATURATED);
             String cause = storage.map(load -> "Storage is " + percent(load.busy()) + " busy")
                     .orElseGet(() -> slowness(follower));
             return new FlowVerdict(

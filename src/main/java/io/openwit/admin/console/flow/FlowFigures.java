@@ -3,6 +3,7 @@ package io.openwit.admin.console.flow;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Balance;
+import io.openwit.follower.FollowerPart;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -13,6 +13,7 @@ import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.FollowerPart;
 import io.openwit.wal.Wal;
 import io.prometheus.metrics.core.metrics.Gauge;
 import java.util.ArrayDeque;

@@ -191,7 +191,7 @@ public final class FlowPage implements ConsolePage {
     private static JsonFields follower(FollowerFlow follower, long walEnd) {
         return object()
                 .put("name", follower.part().name())
-                .put("kind", follower.part().kind().label())
+                .put("kind", follower.part().kind())
                 .put("target", follower.part().target())
                 .put("load", load(follower.load()))
                 .put("failing", follower.failure().isPresent())

@@ -1,6 +1,7 @@
 package io.openwit.admin.console.flow;
 
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.FollowerPart;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wal.Wal;
 import java.util.List;

@@ -79,7 +79,7 @@ final class TenantVerdicts {
             return Optional.of("The node answers some requests slowly.");
         }
         boolean isStorageBehind = flow.followers().stream()
-                .filter(follower -> follower.part().kind() == FollowerPart.Kind.HANDOFF)
+                .filter(follower -> follower.part().isToStorage())
                 .anyMatch(follower -> follower.failure().isPresent()
                         || follower.ageSeconds() >= Bottleneck.SLOW_SECONDS);
         if (isStorageBehind) {

@@ -10,11 +10,14 @@ import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
 import io.openwit.admin.console.flow.FlowVerdict.Grade;
-import io.openwit.admin.console.flow.FollowerPart.Kind;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.follower.FollowerPart;
+import io.openwit.follower.metastore.MetastoreFollowing;
+import io.openwit.follower.output.OutputFollowing;
+import io.openwit.follower.output.StorageFollowing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +37,9 @@ class BottleneckTest {
     private static final Load CALM = new Load(0.2, 0.8, 0);
     private static final Load BUSY = new Load(0.97, 0.03, 0);
     private static final Load BLOCKED = new Load(0.05, 0, 0.95);
-    private static final FollowerPart HANDOFF = new FollowerPart("handoff", Kind.HANDOFF, "grpc://s1:9401", true);
-    private static final FollowerPart OUTPUT = new FollowerPart("output:loki", Kind.OUTPUT, "http://loki", true);
-    private static final FollowerPart METASTORE = new FollowerPart("metastore", Kind.METASTORE, null, false);
+    private static final FollowerPart HANDOFF = StorageFollowing.part("handoff", "grpc://s1:9401");
+    private static final FollowerPart OUTPUT = OutputFollowing.part("loki", "http://loki", true);
+    private static final FollowerPart METASTORE = MetastoreFollowing.PART;
     private static final long MIB = 1 << 20;
 
     /// A standalone node that keeps up with 12,437 rows a second of one tenant, until a case changes it.

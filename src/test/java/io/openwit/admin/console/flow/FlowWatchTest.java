@@ -10,7 +10,6 @@ import io.openwit.admin.ConsolePage.Question;
 import io.openwit.admin.NodeStatus;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
-import io.openwit.admin.console.flow.FollowerPart.Kind;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
@@ -18,6 +17,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.FollowerPart;
+import io.openwit.follower.output.StorageFollowing;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class FlowWatchTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId OTHER = new TenantId("globex");
-    private static final FollowerPart HANDOFF = new FollowerPart("handoff", Kind.HANDOFF, "grpc://s1:9401", true);
+    private static final FollowerPart HANDOFF = StorageFollowing.part("handoff", "grpc://s1:9401");
 
     private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.admin.AdminApi.Viewer;
 import io.openwit.admin.api.LetterPrinter;
-import io.openwit.admin.api.LetterRoute;
 import io.openwit.admin.api.RefusedBatches;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.model.Clocks;
@@ -19,6 +18,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.letters.LetterRoute;
+import io.openwit.follower.letters.RecipientLetters;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -137,8 +138,8 @@ class OtlpRedriveTest {
     @Test
     void aTenantReachesOnlyItsOwnLettersOfAnOutput() throws Exception {
         RefusedBatches kind = new RefusedBatches(
-                Optional.of("out"), output.letters, new LetterRoute.Closed("closed"), new LetterPrinter(),
-                output.clocks);
+                new RecipientLetters(Optional.of("out"), output.letters, new LetterRoute.Closed("closed"), output.clocks),
+                new LetterPrinter());
         Viewer owner = new Viewer(Optional.of(TenantId.DEFAULT));
         Viewer other = new Viewer(Optional.of(new TenantId("other")));
         String id = output.letters.all().getFirst().batch().toString();

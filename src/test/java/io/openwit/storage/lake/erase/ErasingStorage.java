@@ -3,10 +3,10 @@ package io.openwit.storage.lake.erase;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.erase.Eraser;
-import io.openwit.admin.erase.Erasures;
 import io.openwit.admin.erase.LakeEraser;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;

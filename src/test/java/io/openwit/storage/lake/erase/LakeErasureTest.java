@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.openwit.admin.erase.Eraser;
-import io.openwit.admin.erase.Erasure;
-import io.openwit.admin.erase.Erasures;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;

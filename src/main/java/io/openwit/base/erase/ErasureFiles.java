@@ -1,0 +1,101 @@
+package io.openwit.base.erase;
+
+import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// The directory `erasures`, with a file `TENANT.txt` for each tenant that was ever erased, and what these files say.
+/// A file stays for good, because a copy of an erased batch can arrive at any time.
+///
+/// Thread-safe, but the caller saves one erasure at a time.
+final class ErasureFiles {
+    private static final String SUFFIX = ".txt";
+
+    private final Disk disk;
+    private final Path directory;
+    private final Map<TenantId, Erasure> erasures = new ConcurrentHashMap<>();
+
+    /// Reads the files. A damaged one raises an alarm and is left out, because no data may be deleted on a guess.
+    ErasureFiles(Disk disk, Path directory, Alarms alarms) throws IOException {
+        this.disk = disk;
+        this.directory = directory;
+        for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
+            Optional<TenantId> tenant = tenantOf(name);
+            if (tenant.isEmpty()) {
+                continue;
+            }
+            try {
+                read(tenant.get()).ifPresent(erasure -> erasures.put(erasure.tenant(), erasure));
+            } catch (DamagedFileException e) {
+                alarms.raise(Alarm.ERASURE_UNFINISHED, tenant.get().value(), e.getMessage() + "; it is unknown"
+                        + " whether the erasure has finished: replace the file by its copy from a backup and restart"
+                        + " the node, or erase the tenant again");
+            }
+        }
+    }
+
+    private static Optional<TenantId> tenantOf(String name) {
+        try {
+            return name.endsWith(SUFFIX)
+                    ? Optional.of(new TenantId(name.substring(0, name.length() - SUFFIX.length())))
+                    : Optional.empty();
+        } catch (IllegalArgumentException _) {
+            return Optional.empty(); // this node has not written the file
+        }
+    }
+
+    private Optional<Erasure> read(TenantId tenant) throws IOException {
+        return CheckedText.read(disk, fileOf(tenant), Erasure.KIND, lines -> Erasure.parse(tenant, lines));
+    }
+
+    /// Null if the tenant was never erased. It runs for each batch, and so allocates nothing.
+    @Nullable
+    Erasure find(TenantId tenant) {
+        return erasures.get(tenant);
+    }
+
+    boolean isDamaged(TenantId tenant) {
+        return find(tenant) == null && disk.exists(fileOf(tenant));
+    }
+
+    Collection<Erasure> all() {
+        return erasures.values();
+    }
+
+    /// Records a new order.
+    ///
+    /// @throws IOException the file has its old content, and the order has no effect
+    void saveOrder(Erasure erasure) throws IOException {
+        try {
+            save(erasure);
+        } catch (IOException e) {
+            // If only the last force has failed, a start can find the order. So it must hold in this process too.
+            if (!read(erasure.tenant()).equals(Optional.of(erasure))) {
+                throw e;
+            }
+            erasures.put(erasure.tenant(), erasure);
+        }
+    }
+
+    /// Records progress. It takes effect only when it is durable.
+    void save(Erasure erasure) throws IOException {
+        disk.createDirectories(directory);
+        disk.replace(fileOf(erasure.tenant()), CheckedText.encode(Erasure.KIND, erasure.lines()));
+        erasures.put(erasure.tenant(), erasure);
+    }
+
+    private Path fileOf(TenantId tenant) {
+        return directory.resolve(tenant + SUFFIX);
+    }
+}

@@ -1,0 +1,41 @@
+package io.openwit.base.erase;
+
+import java.util.Arrays;
+import java.util.Set;
+
+/// A place on a node that has data of tenants, in the order of their erasure.
+public enum Place {
+    STORAGE("storage"),
+    ARCHIVE("archive"),
+    BATCH_LETTERS("batch-letters"),
+    INPUT_LETTERS("input-letters"),
+    QUARANTINE("quarantine"),
+    WAL("wal"),
+    POSTGRES("postgres");
+
+    /// These delete whole files, which cannot tell earlier rows from later ones. The tenant is paused until they are
+    /// done.
+    static final Set<Place> WITH_PAUSE = Set.of(STORAGE, ARCHIVE);
+
+    /// These begin when [#WITH_PAUSE] are done. The WAL and Postgres can be slow, which would lengthen the pause, and
+    /// the conversion of a damaged landing file adds to the quarantine.
+    static final Set<Place> AFTER_PAUSE = Set.of(QUARANTINE, WAL, POSTGRES);
+
+    private final String label;
+
+    Place(String label) {
+        this.label = label;
+    }
+
+    /// The name in files, on the admin port and in the output of the command.
+    public String label() {
+        return label;
+    }
+
+    static Place ofLabel(String label) {
+        return Arrays.stream(values())
+                .filter(place -> place.label.equals(label))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown place: " + label));
+    }
+}

@@ -1,0 +1,6 @@
+/// The erasures of tenants on one node: their record, and the loop that drives the [Eraser] of each [Place], also across
+/// a crash. Read [Erasures] first.
+@NullMarked
+package io.openwit.base.erase;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,62 @@
+package io.openwit.base.process;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.NodeTls;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/// What every component of a node needs.
+///
+/// @param virtualThreads runs each task on a thread of its own, without a limit
+/// @param tls of the doors, and of the connections to other nodes
+/// @param random thread-safe and unpredictable
+/// @param fatal ends the process with exit code 3 and logs the reason; does not return
+public record Wiring(
+        Config config,
+        DataDirectory directory,
+        Clocks clocks,
+        Telemetry telemetry,
+        Executor virtualThreads,
+        SecureRandom random,
+        Loops loops,
+        Doors doors,
+        NodeTls tls,
+        StopWatch stopWatch,
+        Consumer<String> fatal) {
+    public <T> T get(ConfigKey<T> key) {
+        return config.get(key);
+    }
+
+    public Role role() {
+        return config.get(NodeSettings.DEPLOYMENT_ROLE);
+    }
+
+    /// A fast generator that is not thread-safe.
+    public RandomGenerator randomOfOneThread() {
+        return new SplittableRandom(random.nextLong());
+    }
+
+    public Path deadLetters() {
+        return directory.resolve("deadletter");
+    }
+
+    /// A new group of loops, each of which gets [#stopTimeout] to end.
+    public Loops.Group threads() {
+        return loops.group(this::stopTimeout);
+    }
+
+    /// How long a thread may take to end. It shrinks while the node stops.
+    public Duration stopTimeout() {
+        return stopWatch.timeToClose();
+    }
+}

@@ -1,0 +1,65 @@
+package io.openwit.follower.letters;
+
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.erase.Erasure;
+import io.openwit.base.erase.Place;
+import io.openwit.base.model.Erased;
+import io.openwit.base.model.TenantId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Erases the dead letters of a tenant's batches, for storage and for all outputs.
+///
+/// @param open the letters of storage and of the configured outputs
+/// @param unused the directories with the letters of outputs that were removed
+/// @param afterUnused called when letters in those directories may have been deleted
+public record BatchLetterEraser(
+        Disk disk, List<BatchLetters> open, List<Path> unused, Erased erased, Reread afterUnused)
+        implements
+            Eraser {
+    /// Reads the letters of removed outputs again.
+    public interface Reread {
+        void run() throws IOException;
+    }
+
+    @Override
+    public Place place() {
+        return Place.BATCH_LETTERS;
+    }
+
+    @Override
+    public Optional<String> describe(TenantId tenant) throws IOException {
+        List<BatchLetter> all = new ArrayList<>();
+        open.forEach(letters -> all.addAll(letters.all()));
+        for (Path directory : unused) {
+            all.addAll(BatchLetters.peek(disk, directory));
+        }
+        long own = all.stream().filter(letter -> letter.tenant().equals(tenant)).count();
+        return own == 0 ? Optional.empty() : Optional.of("letters: " + own);
+    }
+
+    @Override
+    public Work begin(Erasure erasure) {
+        return () -> {
+            for (BatchLetters letters : open) {
+                letters.erase(erased);
+            }
+            for (Path directory : unused) {
+                BatchLetters.erase(disk, directory, erased);
+            }
+            afterUnused.run();
+            return open.stream()
+                    .flatMap(letters -> letters.damaged().keySet().stream())
+                    .filter(erasure::covers)
+                    .findFirst()
+                    .map(batch -> "the letter " + batch + " may have rows of any tenant, because its note is damaged:"
+                            + " delete its files and restart the node");
+        };
+    }
+}

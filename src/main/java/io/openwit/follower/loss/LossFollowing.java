@@ -1,0 +1,132 @@
+package io.openwit.follower.loss;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.process.Loops;
+import io.openwit.base.process.Wiring;
+import io.openwit.follower.Following;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.copy.CopyRecovery;
+import io.openwit.follower.handoff.flight.StorageLookup;
+import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.metastore.NodeBatches;
+import io.openwit.follower.output.StorageFollowing;
+import io.openwit.wal.Follower;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The watches for rows that storage or an output never got, with their threads and a connection to each endpoint.
+public final class LossFollowing implements Following {
+    private final Wiring wiring;
+    private final Disk disk;
+    private final IngestNode node;
+    private final boolean hadWal;
+    private final NodeBatches history;
+    private final Optional<CopyRecovery> recovery;
+    private final Loops.Group threads;
+    private final List<StorageLookup> lookups = new ArrayList<>();
+    private Optional<LossWatch> ofStorage = Optional.empty();
+    private Optional<OutputLossWatch> ofOutputs = Optional.empty();
+
+    /// @param recovery empty without a copy of the WAL
+    public LossFollowing(
+            Wiring wiring, Disk disk, IngestNode node, boolean hadWal, NodeBatches history,
+            Optional<CopyRecovery> recovery) {
+        this.wiring = wiring;
+        this.disk = disk;
+        this.node = node;
+        this.hadWal = hadWal;
+        this.history = history;
+        this.recovery = recovery;
+        threads = wiring.threads();
+    }
+
+    /// Call this before any follower starts.
+    ///
+    /// @param metastore the follower that writes to Postgres
+    /// @param index of the archive; empty if Postgres is new
+    /// @param senderOptions for the commands that an alarm suggests
+    public void watchStorage(
+            StorageFollowing handoff, Follower metastore, Optional<ArchiveTables> index, List<String> senderOptions)
+            throws IOException {
+        List<WatchedEndpoint> endpoints = new ArrayList<>();
+        for (StorageFollowing.Sender sender : handoff.senders()) {
+            StorageLookup lookup = new StorageLookup(sender.config());
+            lookups.add(lookup);
+            endpoints.add(new WatchedEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
+        }
+        OwnArchive archive = new OwnArchive(
+                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
+                wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
+                        .map(url -> url.resolve(node.node().value()).toString()));
+        WatchedNode.Start start = hadWal
+                ? WatchedNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
+                : WatchedNode.Start.withoutWal(node.epoch(), archive, index);
+        WatchedNode watched = new WatchedNode(
+                wiring.directory().path().toAbsolutePath(),
+                start,
+                endpoints,
+                handoff.history(),
+                senderOptions,
+                () -> node.wal().durable().bytes(),
+                metastore::doneBytes,
+                () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),
+                archive,
+                node.wal().erased());
+        ofStorage = Optional.of(new LossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
+    }
+
+    /// Call this before any follower starts.
+    public void watchOutputs() throws IOException {
+        OutputLossWatch watch = new OutputLossWatch(
+                wiring.directory().path().toAbsolutePath(), node.epoch(), hadWal ? node.wal().durable().bytes() : 0,
+                history, disk, wiring.clocks(), wiring.telemetry().alarms());
+        recovery.ifPresent(own -> watch.leaveOut(own::hasDelivered));
+        ofOutputs = Optional.of(watch);
+    }
+
+    @Override
+    public void takeOver() {
+        ofStorage.ifPresent(watch -> threads.start("loss-watch", afterRecovery(watch)));
+        ofOutputs.ifPresent(watch -> threads.start("output-loss-watch", afterRecovery(watch)));
+    }
+
+    @Override
+    public void beginStop() {
+        ofStorage.ifPresent(LossWatch::stop);
+        ofOutputs.ifPresent(OutputLossWatch::stop);
+        lookups.forEach(StorageLookup::close);
+    }
+
+    @Override
+    public void finish() {
+        threads.stop();
+    }
+
+    /// Holds a watch back until the first recovery is done, because rows that the copy brings back are not lost.
+    private Stepper afterRecovery(Stepper watch) {
+        return new Stepper() {
+            private boolean hasBegun;
+
+            @Override
+            public boolean step() {
+                hasBegun = hasBegun || recovery.map(CopyRecovery::isDone).orElse(true);
+                return hasBegun && watch.step();
+            }
+
+            @Override
+            public void awaitWork(long maxNanos) {
+                if (hasBegun) {
+                    watch.awaitWork(maxNanos);
+                } else {
+                    Stepper.super.awaitWork(maxNanos);
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,293 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.follower.FollowerPart;
+import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.HandoffWire;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.Skipping;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.handoff.flight.FlightDelivery;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.flight.FlightWire;
+import io.openwit.follower.handoff.otlp.OtlpDelivery;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.otlp.OtlpWire;
+import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.handoff.otlp.client.OtlpClients;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.letters.LetterFollowing;
+import io.openwit.follower.letters.LetterRoute;
+import io.openwit.follower.letters.RecipientLetters;
+import io.openwit.follower.metastore.SkippedBatches;
+import io.openwit.follower.metastore.StartedOutput;
+import io.openwit.wal.Follower;
+import io.openwit.wal.WalVerifier;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/// Sends rows to the outputs. Each has a follower of the WAL, a thread, a connection and dead letters of its own.
+public final class OutputFollowing extends HandoffFollowing {
+    private static final Logger LOG = Logger.getLogger(OutputFollowing.class.getName());
+
+    /// The default of `max_lag_bytes` is this part of the WAL. At half of it, the largest tenant is throttled already.
+    private static final int LAG_SHARE = 4;
+
+    private final Disk disk;
+    private final IngestNode node;
+    private final long walBytes;
+    private final List<OutputConfig> configs;
+    private final LetterFollowing letters;
+    private final List<Running> outputs = new ArrayList<>();
+    private final List<OutputDirectory> directories;
+    private final SkippedBatches gapFiles;
+    private final HeadersFiles headers;
+    private Predicate<OutputDirectory> isRepaired = _ -> false;
+
+    /// Opens the `otlp.headers_file` of outputs.
+    public interface HeadersFiles {
+        /// @return empty if the output has no such file
+        Optional<ReloadedFiles<OtlpEndpoint>> open(String output, OtlpEndpoint started) throws MistakenFileException;
+    }
+
+    /// @param replay the way for the batches of a lost WAL
+    private record Running(
+            OutputConfig config, OutputDirectory directory, Follower follower, Handoff handoff, CopyTarget replay) {}
+
+    /// Opens the followers. Nothing is sent before [#takeOver].
+    ///
+    /// @param walBytes `processing.wal.max_bytes`
+    public OutputFollowing(
+            Wiring wiring, Disk disk, IngestNode node, long walBytes, List<OutputConfig> configs, HeadersFiles headers,
+            LetterFollowing letters)
+            throws IOException, CommandException {
+        super(wiring);
+        this.disk = disk;
+        this.node = node;
+        this.walBytes = walBytes;
+        this.letters = letters;
+        this.configs = configs;
+        this.headers = headers;
+        OutputChanges changes = new OutputChanges(disk, wiring.directory().path(), node.wal());
+        try {
+            // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
+            // rows.
+            if (!wiring.config().isIsolated()) {
+                if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
+                    changes.releaseHandoff();
+                }
+                changes.apply(configs, wiring.get(ArchiveSettings.ARCHIVE_ENABLED));
+            }
+            for (OutputConfig config : configs) {
+                outputs.add(open(config));
+            }
+        } catch (OwedRowsException | MistakenFileException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        }
+        gapFiles = changes.gapsOf(outputs.stream().map(Running::directory).toList());
+        directories = OutputDirectory.all(disk, wiring.directory().path());
+        for (OutputDirectory directory : directories) {
+            if (configs.stream().noneMatch(config -> config.name().equals(directory.name()))) {
+                letters.noteRemoved(directory.name(), directory.letters());
+            }
+        }
+    }
+
+    private Running open(OutputConfig config) throws IOException, MistakenFileException {
+        Telemetry telemetry = wiring.telemetry();
+        OutputDirectory directory = OutputDirectory.of(disk, wiring.directory().path(), config.name());
+        Follower follower = node.wal().follower(directory.follower(), true);
+        Recipient.Output recipient =
+                new Recipient.Output(config.name(), config.address(), config.selection(), telemetry.metrics());
+        Optional<ClientTls> tls =
+                config.usesTls() ? Optional.of(wiring.tls().certificates().client(config.tls())) : Optional.empty();
+        int window = Handoff.MAX_WINDOW / configs.size();
+        RandomGenerator random = wiring.randomOfOneThread();
+        RecipientLetters refused;
+        CopyTarget.Connector connector;
+        Handoff handoff = switch (config.backend()) {
+            case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
+                Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
+                LetterRoute.Otlp route = route(current, tls, recipient);
+                refused = letters.open(config.name(), follower, directory.letters(), route);
+                connector = () -> route.resenders().apply(OutputResenders.PATIENCE).countingRejectedAsRefused();
+                Backlog<OtlpDelivery> backlog =
+                        new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
+                HandoffWire wire = new OtlpWire(
+                        endpoint, OtlpClients.following(current, tls, wiring.clocks()), backlog,
+                        new ProgressFile(disk, directory.progress()), wiring.clocks(), random, telemetry);
+                yield handoff(config, directory, backlog, wire, random);
+            }
+            case OutputConfig.Backend.Flight(HandoffConfig flight) -> {
+                refused = letters.open(config.name(), follower, directory.letters(), route(flight, tls, recipient));
+                connector = () -> new FlightResender(flight.with(tls, flight.maxBatches()), wiring.clocks());
+                Backlog<FlightDelivery> backlog =
+                        new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
+                HandoffWire wire = new FlightWire(
+                        flight.with(tls, window), backlog, node.node(), node.epoch(), wiring.clocks(), random,
+                        telemetry);
+                yield handoff(config, directory, backlog, wire, random);
+            }
+        };
+        add(handoff, refused, part(config.name(), config.address(), config.onLag() == OnLag.BACKPRESSURE));
+        CopyTarget replay =
+                CopyTarget.of(config.selection(), connector, CopyTarget.RefusedRows.keptIn(refused.letters()));
+        return new Running(config, directory, follower, handoff, replay);
+    }
+
+    private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started) throws MistakenFileException {
+        Optional<ReloadedFiles<OtlpEndpoint>> file = headers.open(name, started);
+        file.ifPresent(reloaded -> wiring.loops().start("headers-file-" + name, reloaded));
+        return () -> file.map(ReloadedFiles::current).orElse(started);
+    }
+
+    /// A letter has only selected rows, so none is left out when it is sent again.
+    private LetterRoute.Otlp route(
+            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
+        return new LetterRoute.Otlp(patience -> new OtlpResender(
+                current.get(), OtlpClients.following(current, tls, wiring.clocks()), Selection.ALL, patience,
+                wiring.clocks(), wiring.random()).countingFor(recipient));
+    }
+
+    private LetterRoute route(HandoffConfig flight, Optional<ClientTls> tls, Recipient.Output recipient) {
+        return new LetterRoute.Flight(
+                _ -> flight.with(tls, flight.maxBatches()), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
+                letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
+    }
+
+    private Handoff handoff(
+            OutputConfig config, OutputDirectory directory, Backlog<?> backlog, HandoffWire wire,
+            RandomGenerator random) {
+        Telemetry telemetry = wiring.telemetry();
+        Skipping.Recorder gaps = ranges -> {
+            Path file = OutputGap.leave(directory, node.wal().start(), ranges).file();
+            long bytes = ranges.stream().mapToLong(WalRange::bytes).sum();
+            telemetry.metrics().outputGapBytes.labelValues(config.name()).inc(bytes);
+            LOG.warning("output gap: file=" + file + " bytes=" + bytes);
+        };
+        backlog.keepDamageIn(gaps);
+        long maxLag = config.maxLagBytes().orElse(walBytes / LAG_SHARE);
+        WalVerifier wal = new WalVerifier(directory.disk(), wiring.directory().path());
+        Skipping.Recorder skipped = ranges -> gaps.record(OutputGap.fromFirstBatch(wal, ranges));
+        Optional<Skipping> skipping = switch (config.onLag()) {
+            case GAP -> Optional.of(new Skipping(backlog, maxLag, skipped, wiring.clocks(), telemetry.alarms()));
+            case BACKPRESSURE -> Optional.empty();
+        };
+        return new Handoff(backlog, wire, skipping, wiring.clocks(), random, telemetry);
+    }
+
+    /// Call this before [#takeOver].
+    ///
+    /// @param isRepaired as for [OutputWatch]
+    public void repairedBy(Predicate<OutputDirectory> isRepaired) {
+        this.isRepaired = isRepaired;
+    }
+
+    @Override
+    public void takeOver() {
+        super.takeOver();
+        if (!directories.isEmpty()) {
+            threads.start("output-watch", new OutputWatch(
+                    directories, wiring.directory().path().toAbsolutePath(),
+                    wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired, wiring.clocks(),
+                    wiring.telemetry().alarms()));
+        }
+    }
+
+    public Map<OutputDirectory, Handoff> handoffs() {
+        return outputs.stream().collect(Collectors.toMap(Running::directory, Running::handoff));
+    }
+
+    /// For each output, the position before which it needs no batch.
+    public Map<String, LongSupplier> doneBytes() {
+        return outputs.stream()
+                .collect(Collectors.toMap(output -> output.config.name(), output -> output.follower::doneBytes));
+    }
+
+    /// Empty if there is no such output.
+    public Optional<CopyTarget> replayTo(String name) {
+        return outputs.stream().filter(output -> output.config.name().equals(name)).map(Running::replay).findFirst();
+    }
+
+    public static FollowerPart part(String name, String address, boolean holdsWal) {
+        return new FollowerPart(
+                OutputDirectory.FOLLOWER_PREFIX + name, "output", "Output " + name, address, holdsWal,
+                List.of(Alarm.HANDOFF_CANNOT_READ, Alarm.OUTPUT_FAILING, Alarm.BATCH_REFUSED), name);
+    }
+
+    /// The outputs that have not passed the whole WAL, in words.
+    @Override
+    public List<String> laggards() {
+        return outputs.stream()
+                .filter(output -> output.follower.lagBytes() > 0)
+                .map(output -> "output " + output.config.name()
+                        + (isFailing(output.follower) ? " (see alarm " + Alarm.OUTPUT_FAILING.label() + ")" : ""))
+                .toList();
+    }
+
+    /// The outputs for Postgres. Call this before [#takeOver].
+    public List<StartedOutput> started() {
+        return outputs.stream()
+                .map(output -> new StartedOutput(
+                        output.config.name(), output.config.identity(), output.config.selection().signals(),
+                        output.config.selection().tenants(), output.handoff.storedBytes()))
+                .toList();
+    }
+
+    public SkippedBatches gaps() {
+        return gapFiles;
+    }
+
+    @Override
+    public boolean isWorthWaitingFor(Follower cursor, boolean isSilent) {
+        return !isSilent && !isFailing(cursor);
+    }
+
+    /// Whether this is the follower of an output whose backend takes nothing at present.
+    private boolean isFailing(Follower follower) {
+        return outputs.stream().anyMatch(output -> output.follower.equals(follower)
+                && wiring.telemetry().alarms().isRaised(Alarm.OUTPUT_FAILING, output.config.name()));
+    }
+
+    /// Adds the positions that all outputs have passed.
+    @Override
+    public List<WatchedPosition> positions() {
+        List<WatchedPosition> watched = new ArrayList<>(super.positions());
+        if (!outputs.isEmpty()) {
+            watched.add(new WatchedPosition(WatchedPosition.ALL_OUTPUTS, () -> least(Handoff::storedBytes)));
+            watched.add(new WatchedPosition(
+                    WatchedPosition.sent(WatchedPosition.ALL_OUTPUTS), () -> least(Handoff::sentBytes)));
+        }
+        return watched;
+    }
+
+    private long least(ToLongFunction<Handoff> position) {
+        return outputs.stream().map(Running::handoff).mapToLong(position).min().orElseThrow();
+    }
+}
