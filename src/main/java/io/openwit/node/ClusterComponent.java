@@ -131,6 +131,31 @@ final class ClusterComponent {
         outOfReach = nodes;
     }
 
+    /// The members; only this node if it belongs to no cluster.
+    ClusterView view() {
+        return view.get();
+    }
+
+    /// Whether the gateway of this process cannot use the ingest node.
+    boolean isOutOfReach(NodeId node) {
+        return outOfReach.test(node);
+    }
+
+    /// Empty before [#follow], and if the nodes share no Postgres.
+    Optional<ControlStore> store() {
+        return store;
+    }
+
+    /// Empty before [#follow], and if the nodes share no Postgres.
+    Optional<Function<NodeId, ArchiveTables>> archives() {
+        return archives;
+    }
+
+    /// Lets the control plane of this process, if there is one, plan at once.
+    void wakeControl() {
+        wakeControl.run();
+    }
+
     /// The page for the admin port. Call this after [#follow].
     AdminApi.Cluster page() {
         NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);

@@ -12,6 +12,7 @@ import io.openwit.door.kafka.KafkaFailure;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaSettings.OffsetReset;
 import io.openwit.door.kafka.KafkaSource;
+import io.openwit.door.kafka.KafkaStatus;
 import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewaySettings;
@@ -60,6 +61,10 @@ public final class KafkaComponent {
             throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e);
         }
         wiring.loops().start(LOOP, source);
+    }
+
+    KafkaStatus status() {
+        return source.status();
     }
 
     KafkaPage page() {
