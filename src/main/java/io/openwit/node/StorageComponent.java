@@ -166,6 +166,10 @@ final class StorageComponent {
         isOwnOrigin = gateway::hasNamed;
     }
 
+    StorageNode node() {
+        return storage;
+    }
+
     Store store() {
         return storage.store();
     }

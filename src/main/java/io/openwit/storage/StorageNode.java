@@ -253,6 +253,10 @@ public final class StorageNode implements AutoCloseable {
         return new ForeignBatches(store.layout.temporary());
     }
 
+    public boolean hasLake() {
+        return peers.isPresent();
+    }
+
     public SqlQuery sql() {
         return sql;
     }
