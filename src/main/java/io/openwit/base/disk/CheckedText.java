@@ -3,6 +3,7 @@ package io.openwit.base.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -28,13 +29,28 @@ public final class CheckedText {
 
     /// @param lines without line breaks
     public static ByteBuffer encode(String kind, List<String> lines) {
-        StringBuilder text = new StringBuilder(firstLine(kind, 2));
+        return ByteBuffer.wrap(seal(firstLine(kind, 2), lines));
+    }
+
+    /// As [#encode], for a format with another first line.
+    ///
+    /// @param firstLine with its line break; empty if the format has none
+    public static byte[] seal(String firstLine, List<String> lines) {
+        StringBuilder text = new StringBuilder(firstLine);
         lines.forEach(line -> text.append(line).append('\n'));
         byte[] bytes = text.toString().getBytes(UTF_8);
         return ByteBuffer.allocate(bytes.length + LAST_LINE_BYTES)
                 .put(bytes)
                 .put(lastLine(bytes, bytes.length))
-                .flip();
+                .array();
+    }
+
+    /// The lines that were given to [#seal]; empty if the text is damaged, or has another first line.
+    public static Optional<List<String>> unseal(String firstLine, InputStream in) throws IOException {
+        byte[] bytes = in.readNBytes(MAX_BYTES);
+        List<String> all = new String(bytes, UTF_8).lines().skip(firstLine.isEmpty() ? 0 : 1).toList();
+        List<String> lines = all.subList(0, Math.max(0, all.size() - 1));
+        return Arrays.equals(bytes, seal(firstLine, lines)) ? Optional.of(lines) : Optional.empty();
     }
 
     /// Reads the lines between the first line and the checksum.

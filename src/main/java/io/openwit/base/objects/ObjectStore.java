@@ -6,7 +6,10 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -46,6 +49,16 @@ public interface ObjectStore extends Closeable {
         try (InputStream in = read(url, 0)) {
             return in.readAllBytes();
         }
+    }
+
+    /// The time by the clock that dates the objects. It is read from a small object, which stays.
+    default Instant now(ObjectUrl directory, String name) throws IOException {
+        ObjectUrl probe = directory.resolve(name);
+        put(probe, ObjectContent.of(new byte[] {'\n'}));
+        Map<ObjectUrl, Instant> times = new HashMap<>();
+        list(directory, object -> times.put(object.url(), object.modified()));
+        return Optional.ofNullable(times.get(probe))
+                .orElseThrow(() -> new IOException(probe + " was written, but is not listed"));
     }
 
     /// Writes, reads, lists and deletes a small object, so that a start finds wrong keys, missing rights and an

@@ -1,7 +1,6 @@
 package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
@@ -11,9 +10,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Queue;
 
 /// Deletes the expired days of one node in the bucket, once an hour. Owned by the shipper's thread.
@@ -73,14 +69,9 @@ final class BucketRetention {
     }
 
     private void findExpired() throws IOException {
-        ObjectUrl clock = config.folder().resolve("clock/now");
-        store.put(clock, ObjectContent.of(new byte[] {'\n'}));
-        List<Instant> ofStore = new ArrayList<>();
-        store.list(config.folder().resolve("clock"), object -> ofStore.add(object.modified()));
+        Instant ofStore = store.now(config.folder().resolve("clock"), "now");
         Instant ofWal = Instant.ofEpochSecond(0, wal.nowNanos().getAsLong());
-        Instant now = ofStore.stream().max(Comparator.naturalOrder()).map(time -> time.isBefore(ofWal) ? time : ofWal)
-                .orElseThrow(() -> new IOException(clock + " was written, but is not listed"));
-        LocalDate firstKept = firstKept(now);
+        LocalDate firstKept = firstKept(ofStore.isBefore(ofWal) ? ofStore : ofWal);
         store.list(config.folder(), object -> {
             if (expired.size() < MAX_EXPIRED && ShippedName.parse(object.url())
                     .filter(name -> name.folder().equals(config.folder()) && name.day().isBefore(firstKept))

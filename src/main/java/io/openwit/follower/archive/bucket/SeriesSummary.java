@@ -1,5 +1,6 @@
 package io.openwit.follower.archive.bucket;
 
+import io.openwit.base.disk.CheckedText;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -20,12 +21,12 @@ import java.util.Optional;
 /// crc32c 0fa1b2c3
 /// ```
 record SeriesSummary(int packs, EndpointHistory endpoints) {
-    private static final String FORMAT = "openwit archive series 1";
+    private static final String FORMAT = "openwit archive series 1\n";
 
     void put(ObjectStore store, ObjectUrl url) throws IOException {
         List<String> lines = new ArrayList<>(List.of(Integer.toString(packs)));
         lines.addAll(endpoints.lines());
-        store.put(url, ObjectContent.of(CheckedLines.encode(FORMAT, lines)));
+        store.put(url, ObjectContent.of(CheckedText.seal(FORMAT, lines)));
     }
 
     /// Empty if the object is damaged.
@@ -33,7 +34,7 @@ record SeriesSummary(int packs, EndpointHistory endpoints) {
     /// @throws java.nio.file.NoSuchFileException there is no such object
     static Optional<SeriesSummary> read(ObjectStore store, ObjectUrl url) throws IOException {
         try (InputStream in = store.read(url, 0)) {
-            return CheckedLines.decode(FORMAT, in).filter(lines -> !lines.isEmpty()).map(lines -> new SeriesSummary(
+            return CheckedText.unseal(FORMAT, in).filter(lines -> !lines.isEmpty()).map(lines -> new SeriesSummary(
                     Integer.parseInt(lines.getFirst()), EndpointHistory.ofLines(lines.subList(1, lines.size()))));
         } catch (IllegalArgumentException _) {
             return Optional.empty();

@@ -2,6 +2,7 @@ package io.openwit.follower.archive.bucket;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectUrl;
@@ -33,7 +34,7 @@ import java.util.regex.Pattern;
 public final class ShippedMarks {
     private static final Logger LOG = Logger.getLogger(ShippedMarks.class.getName());
     private static final String FILE = "shipped";
-    private static final String FORMAT = "openwit archive shipped 1 ";
+    private static final String FORMAT = "openwit archive shipped 1 \n";
 
     private final Disk disk;
     private final Path file;
@@ -45,7 +46,7 @@ public final class ShippedMarks {
     ShippedMarks(Disk disk, Path archive, ObjectUrl folder) {
         this.disk = disk;
         file = archive.resolve(FILE);
-        format = FORMAT + folder;
+        format = FORMAT + folder + "\n";
         if (disk.exists(file)) {
             read();
         }
@@ -67,7 +68,7 @@ public final class ShippedMarks {
 
     private void read() {
         try (InputStream in = ObjectContent.of(disk, file).source().open()) {
-            List<String> lines = CheckedLines.decode(format, in)
+            List<String> lines = CheckedText.unseal(format, in)
                     .orElseThrow(() -> new IOException("the file is damaged, or archive.url has changed"));
             for (String line : lines) {
                 String[] words = line.split(" ", -1);
@@ -98,7 +99,7 @@ public final class ShippedMarks {
         if (!isSaved) {
             List<String> lines = new ArrayList<>();
             marks.forEach((day, mark) -> lines.add(day + " " + mark.bytes() + " " + Long.toHexString(mark.digest())));
-            disk.replace(file, ByteBuffer.wrap(CheckedLines.encode(format, lines)));
+            disk.replace(file, ByteBuffer.wrap(CheckedText.seal(format, lines)));
             isSaved = true;
         }
     }
