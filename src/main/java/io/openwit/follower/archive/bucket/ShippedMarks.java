@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
 public final class ShippedMarks {
     private static final Logger LOG = Logger.getLogger(ShippedMarks.class.getName());
     private static final String FILE = "shipped";
-    private static final String FORMAT = "openwit archive shipped 1 \n";
+    private static final String FORMAT = "openwit archive shipped 1 ";
 
     private final Disk disk;
     private final Path file;
