@@ -6,21 +6,37 @@ import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.ConsolePage;
 import io.openwit.admin.NodeStatus;
+import io.openwit.admin.api.ArchiveSizes;
+import io.openwit.admin.api.BatchPages;
+import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.api.Credentials;
+import io.openwit.admin.api.ImportPages;
+import io.openwit.admin.api.KafkaPages;
 import io.openwit.admin.api.KeptLetters;
 import io.openwit.admin.api.LetterPrinter;
 import io.openwit.admin.api.RefusedBatches;
 import io.openwit.admin.api.RefusedInput;
+import io.openwit.admin.api.RepairPage;
 import io.openwit.admin.api.SchemaPage;
+import io.openwit.admin.api.SqlAnswers;
 import io.openwit.admin.console.rejects.RejectPages;
 import io.openwit.admin.console.tail.TailPage;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
+import io.openwit.cluster.OtherStorage;
 import io.openwit.config.AdminSettings;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.gateway.access.Tokens;
+import io.openwit.storage.StorageNode;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.repair.LakeRepair;
+import io.openwit.storage.publish.LakeWatch;
 import io.openwit.wal.ingest.IngestSettings;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -55,12 +71,12 @@ final class AdminComponent {
 
     void show(StorageComponent own) {
         storage = Optional.of(own);
-        show(AdminPath.LAKE_IMPORT, _ -> own.importPages().order());
-        show(AdminPath.LAKE_IMPORT_STATE, _ -> own.importPages().state());
+        show(AdminPath.LAKE_IMPORT, _ -> new ImportPages(own.node().lakeImport(), wiring.telemetry()).order());
+        show(AdminPath.LAKE_IMPORT_STATE, _ -> new ImportPages(own.node().lakeImport(), wiring.telemetry()).state());
     }
 
     void show(IngestComponent ingest) {
-        batches = Optional.of(ingest.metadata().pages());
+        batches = Optional.of(new BatchPages(new BatchFinder(ingest.metadata().database())));
         LetterPrinter printer = new LetterPrinter();
         ingest.letters().forEach(kind -> letters.add(new RefusedBatches(kind, printer)));
         show(AdminPath.TAIL, new TailPage(ingest.node().wal(), ingest.node().fingerprintKey(), wiring.clocks(),
@@ -128,13 +144,36 @@ final class AdminComponent {
                 () -> status(cluster),
                 (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
                 batches,
-                storage.map(own -> own.queries(cluster.members())),
+                storage.map(own -> queries(own.node(), cluster)),
                 List.copyOf(letters),
-                () -> kafka.flatMap(KafkaDoor::page),
+                () -> kafka.flatMap(KafkaDoor::status).map(status -> KafkaPages.of(wiring.config(), status)),
                 () -> schemas,
-                cluster.page(),
+                page(cluster),
                 erasure.pages(),
                 path -> Optional.ofNullable(console.get(path)));
+    }
+
+    void show(StorageNode own, Lake lake) {
+        LakeRepair repair = new LakeRepair(lake, own.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
+        show(AdminPath.LAKE_REPAIR, _ -> {
+            // This node may not have noticed the restore yet.
+            own.lakeWatch().ifPresent(LakeWatch::round);
+            return RepairPage.of(repair.run());
+        });
+    }
+
+    private SqlAnswers queries(StorageNode own, ClusterComponent cluster) {
+        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
+        OtherStorage others = new OtherStorage(self, cluster.members(), own::otherEndpoints);
+        return new SqlAnswers(own.sql(), own.hasLake() ? Optional::empty : others::warning);
+    }
+
+    private ClusterPage page(ClusterComponent cluster) {
+        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
+        ArchiveReader own = new ArchiveReader(new FileDisk(), wiring.directory().resolve("archive"));
+        return new ClusterPage(
+                self, cluster::view, cluster::isOutOfReach, cluster.drain(), cluster.store(), cluster::wakeControl,
+                new ArchiveSizes(self, own, wiring.directory().path(), cluster.archives()));
     }
 
     private Set<String> hosts() {

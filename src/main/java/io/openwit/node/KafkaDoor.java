@@ -1,7 +1,7 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi.KafkaPage;
 import io.openwit.base.process.CommandException;
+import io.openwit.door.kafka.KafkaStatus;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -47,8 +47,8 @@ final class KafkaDoor {
     }
 
     /// Empty while the node drains.
-    synchronized Optional<KafkaPage> page() {
-        return Optional.ofNullable(reader).map(KafkaComponent::page);
+    synchronized Optional<KafkaStatus> status() {
+        return Optional.ofNullable(reader).map(KafkaComponent::status);
     }
 
     synchronized void stop() {

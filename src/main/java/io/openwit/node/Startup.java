@@ -1,6 +1,5 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminPath;
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.base.erase.Bucket;
@@ -234,7 +233,7 @@ final class Startup {
         stops.add("storage", storage::stop);
         lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store(), erasure)::run));
         admin.show(storage);
-        lake.ifPresent(its -> admin.show(AdminPath.LAKE_REPAIR, storage.repairPage(its.lake())));
+        lake.ifPresent(its -> admin.show(storage.node(), its.lake()));
         return storage;
     }
 
