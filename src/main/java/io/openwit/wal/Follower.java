@@ -1,6 +1,7 @@
 package io.openwit.wal;
 
 import io.openwit.base.model.Erased;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Wakeup;
 import java.io.IOException;
 import java.util.function.Predicate;
@@ -125,10 +126,8 @@ public final class Follower {
 
     /// Says that everything before `end` is handled. The next [#commit] makes this durable.
     public void advance(WalPosition end) {
-        if (end.bytes() < advanced) {
-            throw new IllegalStateException(
-                    "follower " + name + " went back: " + end.bytes() + " < " + advanced);
-        }
+        Invariant.check(end.bytes() >= advanced, "a follower went back from %d to %d", advanced, end.bytes());
+        checkWithinWal(end.bytes());
         advanced = end.bytes();
     }
 
@@ -138,10 +137,17 @@ public final class Follower {
     public void commit() throws IOException {
         long position = passed(advanced);
         if (position != durable) {
+            checkWithinWal(position);
             file.write(position, Followers.note(needsRows));
             durable = position;
             followers.moved();
         }
+    }
+
+    /// A position behind the end would pass over batches that have yet to be written.
+    private void checkWithinWal(long position) {
+        long end = segments.readableEnd();
+        Invariant.check(position <= end, "a follower went to %d, but the WAL ends at %d", position, end);
     }
 
     /// Everything before this position is durably handled, or holds no batch for this follower. Thread-safe.

@@ -25,7 +25,6 @@ final class Keeper implements Stepper {
     private final Disk disk;
     private final Segments segments;
     private final Spares spares;
-    private final Room room;
     private final Followers followers;
     private final WalClock walClock;
     private final Clocks clocks;
@@ -44,7 +43,6 @@ final class Keeper implements Stepper {
     Keeper(
             Segments segments,
             Spares spares,
-            Room room,
             Followers followers,
             WalClock walClock,
             Clocks clocks,
@@ -54,7 +52,6 @@ final class Keeper implements Stepper {
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
-        this.room = room;
         this.followers = followers;
         this.walClock = walClock;
         this.clocks = clocks;

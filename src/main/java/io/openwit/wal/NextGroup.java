@@ -1,6 +1,7 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -48,6 +49,9 @@ final class NextGroup {
     }
 
     private void begin(long first, WalClock.Stamp newStamp, @Nullable ByteBuffer memory) {
+        long before = stamp == null ? 0 : stamp.logAgeNanos();
+        long age = newStamp.logAgeNanos();
+        Invariant.check(age >= before, "the age of the WAL went back from %d to %d ns", before, age);
         stamp = newStamp;
         writer.begin(nonce, first, memory);
         heads().begin(first, newStamp.logAgeNanos());

@@ -1,5 +1,6 @@
 package io.openwit.wal;
 
+import io.openwit.base.model.Invariant;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +107,7 @@ final class Segment {
 
     /// Called before the segment file is recycled.
     void rowsGone() {
+        Invariant.check(closed, "segment %d is recycled while it is open at %d", number(), end);
         hasRows = false;
     }
 

@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -126,6 +127,7 @@ final class SegmentWriter {
         checkWhole();
         long bytes = GroupHeader.BYTES;
         for (Wal.Entry entry : entries) {
+            entry.checkMask();
             bytes += entry.bytes();
         }
         try {
@@ -279,6 +281,8 @@ final class SegmentWriter {
     private void writeBatches(WalClock.Stamp stamp, List<Wal.Entry> entries, long bytes) throws IOException {
         ByteBuffer inTail = segments.tail().reserve(current().number(), nextFirst - current().first(), bytes);
         next.layOut(nextFirst, stamp, entries, inTail);
+        long laidOut = GroupHeader.aligned(next.bytes());
+        Invariant.check(laidOut == bytes, "a group has %d bytes, but room was made for %d", laidOut, bytes);
         writeGroup(GroupHeader.Kind.DATA);
         if (inTail != null) {
             segments.tail().written(bytes);
@@ -287,6 +291,9 @@ final class SegmentWriter {
 
     private void writeGroup(GroupHeader.Kind kind) throws IOException {
         long bytes = GroupHeader.aligned(next.bytes());
+        long free = room.inOpenSegment() + END_MARK_BYTES;
+        Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is forced to %d", nextFirst, forced);
+        Invariant.check(bytes <= free, "a group has %d bytes, but its segment has only %d left", bytes, free);
         previousCrc = next.write(Objects.requireNonNull(file), nextFirst - current().first(), kind, previousCrc);
         telemetry.metrics().walBytesWritten.inc(bytes);
         nextFirst += bytes;

@@ -2,6 +2,7 @@ package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Erased;
+import io.openwit.base.model.Invariant;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -74,7 +75,13 @@ final class Segments {
         return durable;
     }
 
+    /// The end that cursors see. It moves a moment before [#durable] does.
+    long readableEnd() {
+        return byNumber.lastEntry().getValue().end();
+    }
+
     void moveDurable(long end) {
+        Invariant.check(end >= durable, "the durable end went back from %d to %d", durable, end);
         durable = end;
     }
 

@@ -8,6 +8,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
@@ -69,6 +70,15 @@ public final class Wal implements AutoCloseable {
     public record Entry(BatchHeader header, long[] mask, int duplicates, ByteBuffer rows) {
         boolean headerOnly() {
             return duplicates > 0 && duplicates == header.rows();
+        }
+
+        /// The client is told the count, and the followers drop rows by the mask.
+        void checkMask() {
+            int marked = 0;
+            for (long word : mask) {
+                marked += Long.bitCount(word);
+            }
+            Invariant.check(marked == duplicates, "a batch has %d duplicates, but its mask has %d", duplicates, marked);
         }
 
         /// Bytes that the frame of this batch takes.
@@ -150,7 +160,7 @@ public final class Wal implements AutoCloseable {
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        Keeper keeper = new Keeper(segments, spares, room, followers, clock, clocks, telemetry, keeperWakeup);
+        Keeper keeper = new Keeper(segments, spares, followers, clock, clocks, telemetry, keeperWakeup);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",

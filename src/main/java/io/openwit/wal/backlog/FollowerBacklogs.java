@@ -93,11 +93,6 @@ public final class FollowerBacklogs implements Stepper {
         return !hasCountedAll;
     }
 
-    @Override
-    public void awaitWork(long maxNanos) {
-        clocks.pause(maxNanos);
-    }
-
     private synchronized void add(RowRuns runs, long first, long end, int rows, long arrivalNanos) {
         if (rows == 0) {
             return;

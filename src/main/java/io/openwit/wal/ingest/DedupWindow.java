@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
 import io.openwit.base.disk.LargeMemory;
+import io.openwit.base.model.Invariant;
 import java.lang.foreign.MemorySegment;
 
 /// The 128-bit fingerprints that the WAL has received within a time window, measured by the WAL's age.
@@ -142,10 +143,7 @@ public final class DedupWindow implements AutoCloseable {
         if (wanted <= capacity) {
             return;
         }
-        if (head != tail) {
-            throw new IllegalStateException(
-                    "memory is reserved before the first entry, but there are " + (tail - head));
-        }
+        Invariant.check(head == tail, "new memory would drop the entries from %d to %d", head, tail);
         memory.close();
         allocate(Integer.highestOneBit((int) wanted - 1) << 1);
     }
@@ -226,11 +224,14 @@ public final class DedupWindow implements AutoCloseable {
 
     /// A mark for [#withdraw].
     public long mark() {
+        long room = Math.min(capacity, maxEntries);
+        Invariant.check(head <= tail && tail - head <= room, "a window has %d of %d entries", tail - head, room);
         return tail;
     }
 
     /// Removes all entries that were added since [#mark] returned this mark.
     public void withdraw(long mark) {
+        Invariant.check(mark <= tail, "a window is set back to %d, but ends at %d", mark, tail);
         int lastThatStays = (int) (mark - 1);
         while (tail > Math.max(mark, head)) {
             tail--;

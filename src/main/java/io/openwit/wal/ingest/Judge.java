@@ -1,6 +1,7 @@
 package io.openwit.wal.ingest;
 
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
@@ -192,6 +193,7 @@ final class Judge implements AutoCloseable {
             drafted = new long[words];
         }
         long[] mask = drafted;
+        long known = rows.mark();
         int duplicates = 0;
         int from = 0;
         for (int part = 0; part < header.parts(); part++) {
@@ -206,6 +208,10 @@ final class Judge implements AutoCloseable {
             }
             from = to;
         }
+        // A fingerprint without a stored row would make a later event count as a duplicate.
+        long added = rows.mark() - known;
+        long kept = header.rows() - duplicates;
+        Invariant.check(added <= kept, "the window got %d fingerprints for %d new rows", added, kept);
         if (duplicates == 0) {
             return Verdict.ALL_NEW;
         }

@@ -1,18 +1,13 @@
 package io.openwit.wal.ingest;
 
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 
 /// Throttles batches that have waited too long for the thread `wal-writer`, and ends late waits for the copy of the WAL.
-/// It also drives the [ThrottleWatch]. It looks once a second, on a thread of its own, because it is needed
-/// when a disk blocks the writer.
+/// It also drives the [ThrottleWatch]. It has a thread of its own, because it is needed when a disk blocks the writer.
 final class QueueWatch implements Stepper {
-    private static final long LOOK_NANOS = 1_000_000_000L;
-
     private final WriteQueue queue;
     private final CopyWait copy;
     private final ThrottleWatch throttles;
-    private final Wakeup never = new Wakeup();
 
     QueueWatch(WriteQueue queue, CopyWait copy, ThrottleWatch throttles) {
         this.throttles = throttles;
@@ -28,10 +23,5 @@ final class QueueWatch implements Stepper {
         copy.expire();
         throttles.look();
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        never.await(Math.min(maxNanos, LOOK_NANOS));
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.wal.ingest;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.Stepper;
@@ -240,6 +241,8 @@ final class WriteLoop implements Stepper {
     }
 
     private void accept(long now) {
+        long durable = wal.durable().bytes();
+        Invariant.check(writtenEnd <= durable, "an answer needs %d, but the WAL is forced to %d", writtenEnd, durable);
         countBatches();
         for (PendingBatch pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);

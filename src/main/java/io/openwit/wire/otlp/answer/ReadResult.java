@@ -1,7 +1,6 @@
 package io.openwit.wire.otlp.answer;
 
 import java.util.Arrays;
-import java.util.function.ObjLongConsumer;
 
 /// Counts the accepted, mended and rejected rows of one request. Reused; not thread-safe.
 public final class ReadResult {
@@ -86,24 +85,6 @@ public final class ReadResult {
     /// Number of accepted rows in which something was mended for this reason.
     public long mended(MendReason reason) {
         return mendedBy[reason.ordinal()];
-    }
-
-    /// Passes the label of each reason with its number of rejected rows, if there are any.
-    public void forEachRejected(ObjLongConsumer<String> seen) {
-        for (RejectReason reason : REJECT_REASONS) {
-            if (rejected(reason) > 0) {
-                seen.accept(reason.label(), rejected(reason));
-            }
-        }
-    }
-
-    /// Passes the label of each reason with its number of mended rows, if there are any.
-    public void forEachMended(ObjLongConsumer<String> seen) {
-        for (MendReason reason : MEND_REASONS) {
-            if (mended(reason) > 0) {
-                seen.accept(reason.label(), mended(reason));
-            }
-        }
     }
 
     /// Saves the current state for [#backToMark].

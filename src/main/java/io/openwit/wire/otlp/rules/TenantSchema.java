@@ -8,11 +8,6 @@ import java.util.Optional;
 ///
 /// @param tenant empty for all tenants
 public record TenantSchema(Optional<TenantId> tenant, Signal signal, RowSchema schema) {
-    /// Whether the schema applies to the rows of this tenant and signal.
-    public boolean matches(TenantId other, Signal otherSignal) {
-        return signal == otherSignal && (tenant.isEmpty() || tenant.get().equals(other));
-    }
-
     /// Whether `later` can never apply if this schema comes first.
     public boolean hides(TenantSchema later) {
         return signal == later.signal && (tenant.isEmpty() || tenant.equals(later.tenant));
