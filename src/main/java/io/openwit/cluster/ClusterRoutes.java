@@ -15,7 +15,6 @@ import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.Routing;
@@ -30,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// The thread `routing` steps it. [#current] and [#key] are thread-safe.
 public final class ClusterRoutes implements Stepper {
     /// How long a change in the cluster waits at most until it takes effect.
-    private static final long LOOK_NANOS = 250_000_000L;
+    static final long LOOK_NANOS = 250_000_000L;
 
     private static final Logger LOG = Logger.getLogger(ClusterRoutes.class.getName());
 
@@ -49,7 +49,6 @@ public final class ClusterRoutes implements Stepper {
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
     private final FormerOwners formerOwners;
-    private final Wakeup wakeup = new Wakeup();
     private final Map<NodeId, Link> links = new TreeMap<>();
     private volatile @Nullable Routes routes;
     private volatile @Nullable FingerprintKey key;
@@ -131,7 +130,7 @@ public final class ClusterRoutes implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        wakeup.await(LOOK_NANOS);
+        LockSupport.parkNanos(this, LOOK_NANOS);
     }
 
     /// Connects to new nodes, and to those with another address than before.

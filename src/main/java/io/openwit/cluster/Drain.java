@@ -3,13 +3,12 @@ package io.openwit.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.DrainOrder;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.Routing;
 import java.io.IOException;
@@ -35,7 +34,7 @@ import java.util.regex.Pattern;
 /// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A
 /// command at this node itself works without both. The desired state is also in a file, so that a restarted node goes
 /// on draining, and never takes work in between. Only a later [DrainOrder] ends a drain. Thread-safe.
-public final class Drain implements Stepper {
+public final class Drain {
     private static final Logger LOG = Logger.getLogger(Drain.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -69,10 +68,10 @@ public final class Drain implements Stepper {
     private final Path file;
     private final Duration quiet;
     private final Clocks clocks;
+    private final Job job;
     private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
     private final List<BooleanSupplier> conditions = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> laggards = new CopyOnWriteArrayList<>();
-    private final Wakeup wakeup = new Wakeup();
     private final CountDownLatch stepped = new CountDownLatch(1);
     private volatile DesiredState desired;
     private volatile Optional<ControlStore> store = Optional.empty();
@@ -89,6 +88,7 @@ public final class Drain implements Stepper {
         this.file = file;
         this.quiet = quiet;
         this.clocks = clocks;
+        job = Job.every(INTERVAL, clocks, this::step);
         desired = Files.exists(file) ? DesiredState.parse(Files.readString(file).strip()) : DesiredState.NONE;
         if (desired.drains()) {
             LOG.warning("the node goes on draining, and " + untilUndrain());
@@ -144,7 +144,7 @@ public final class Drain implements Stepper {
         }
         DrainOrder order = new DrainOrder(drains, desired.order().micros());
         change(desired, new DesiredState(order, drains || store.isPresent()));
-        wakeup.wake();
+        job.runSoon();
     }
 
     public boolean drains() {
@@ -170,8 +170,12 @@ public final class Drain implements Stepper {
         return drains() && since != -1 && clocks.monotonicNanos() - since >= quiet.toNanos();
     }
 
-    @Override
-    public boolean step() {
+    /// Takes a [#step] once a second, and after each command.
+    public Job job() {
+        return job;
+    }
+
+    public void step() {
         DesiredState before = desired;
         DesiredState now = store.isPresent() ? shared(before, store.get()) : planned(before);
         if (!now.equals(before)) {
@@ -187,7 +191,6 @@ public final class Drain implements Stepper {
             emptySince = clocks.monotonicNanos();
         }
         stepped.countDown();
-        return false;
     }
 
     private DesiredState shared(DesiredState before, ControlStore shared) {
@@ -225,10 +228,5 @@ public final class Drain implements Stepper {
 
     private void tell(boolean drains) {
         listeners.forEach(listener -> listener.accept(drains));
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(INTERVAL.toNanos());
     }
 }

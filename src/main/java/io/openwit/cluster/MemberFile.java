@@ -3,14 +3,11 @@ package io.openwit.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -22,16 +19,14 @@ import java.util.zip.CRC32C;
 /// effort: a node works without the file. Used by one thread at a time.
 ///
 /// The first line is a checksum of the others, each of which is a HOST:PORT.
-public final class MemberFile implements Stepper {
+public final class MemberFile {
     private static final Logger LOG = Logger.getLogger(MemberFile.class.getName());
-    private static final Duration INTERVAL = Duration.ofMillis(500);
 
     /// Room for all addresses that gossip gives, with the longest host names.
     private static final int MAX_BYTES = 32 << 10;
 
     private final Path file;
     private final Supplier<List<String>> known;
-    private final Wakeup wakeup = new Wakeup();
     private Set<String> saved = Set.of();
     private boolean hasFailed;
 
@@ -62,11 +57,10 @@ public final class MemberFile implements Stepper {
     }
 
     /// Writes the file if the addresses have changed.
-    @Override
-    public boolean step() {
+    public void step() {
         List<String> addresses = known.get();
         if (saved.equals(Set.copyOf(addresses))) {
-            return false;
+            return;
         }
         try {
             new FileDisk().replace(file, ByteBuffer.wrap(format(addresses).getBytes(UTF_8)));
@@ -77,7 +71,6 @@ public final class MemberFile implements Stepper {
                     "the list of known members cannot be written; the node tries again: file=" + file + " reason=" + e);
             hasFailed = true;
         }
-        return false;
     }
 
     private static String format(List<String> addresses) {
@@ -86,10 +79,5 @@ public final class MemberFile implements Stepper {
         CRC32C checksum = new CRC32C();
         checksum.update(lines.toString().getBytes(UTF_8));
         return "crc32c=" + Long.toHexString(checksum.getValue()) + "\n" + lines;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(INTERVAL.toNanos());
     }
 }

@@ -11,6 +11,7 @@ import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.process.Release;
 import io.openwit.cluster.control.Thresholds;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.config.ClusterSettings;
@@ -61,7 +62,7 @@ public final class OwnMember {
     private Member member(Map<String, String> doors, MemberState state, int capacity, int waiting, RoutingPlan plan) {
         return new Member(
                 config.get(NodeSettings.NODE_ID_KEY), own.epoch(), roles(), doors, state, capacity, waiting, plan,
-                Membership.PROTOCOL, version());
+                Membership.PROTOCOL, Release.version());
     }
 
     public Set<MemberRole> roles() {
@@ -80,11 +81,6 @@ public final class OwnMember {
             roles.add(MemberRole.CONTROL);
         }
         return roles;
-    }
-
-    private static String version() {
-        String version = OwnMember.class.getPackage().getImplementationVersion();
-        return version == null ? "unreleased" : version;
     }
 
     /// A door on loopback stays there. The others are reached at the advertised host. Without one, a door on all

@@ -10,7 +10,6 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.ClusterRoutes.Connection;
 import io.openwit.cluster.ClusterRoutes.Connector;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -49,7 +49,6 @@ public final class StandaloneRoutes implements Stepper {
     private final Supplier<ClusterView> cluster;
     private final ClusterRoutes routes;
     private final UnreachedMembers unreached;
-    private final Wakeup wakeup = new Wakeup();
     private final Map<NodeId, PeerConnection> peers = new HashMap<>();
 
     /// What [#routes] sees in this step.
@@ -117,11 +116,7 @@ public final class StandaloneRoutes implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        if (hasTriedAll) {
-            routes.awaitWork(maxNanos);
-        } else {
-            wakeup.await(HELLO_LOOK_NANOS);
-        }
+        LockSupport.parkNanos(this, hasTriedAll ? ClusterRoutes.LOOK_NANOS : HELLO_LOOK_NANOS);
     }
 
     private Reach reach(Member member) {

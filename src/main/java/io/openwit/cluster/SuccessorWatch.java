@@ -2,7 +2,6 @@ package io.openwit.cluster;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.wal.ingest.Fencing;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -22,7 +21,6 @@ public final class SuccessorWatch implements Stepper {
     private final LongSupplier askedNanos;
     private final Consumer<String> onReplaced;
     private final Clocks clocks;
-    private final Wakeup wakeup = new Wakeup();
     private long steppedNanos;
     private long resumedNanos;
     private boolean isHeld;
@@ -74,10 +72,5 @@ public final class SuccessorWatch implements Stepper {
             fencing.confirm(now);
         }
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 }

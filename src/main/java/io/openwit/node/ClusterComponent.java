@@ -1,13 +1,10 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi;
-import io.openwit.admin.api.ArchiveSizes;
-import io.openwit.admin.api.ClusterPage;
-import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
@@ -15,7 +12,6 @@ import io.openwit.cluster.OwnState;
 import io.openwit.cluster.SecondNode;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.config.rules.GossipRules;
-import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.metastore.ArchiveTables;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,12 +23,11 @@ import java.util.function.Supplier;
 /// This process in its cluster: gossip, the drain, and the control plane if this node can lead it. A node that belongs
 /// to no cluster sees only itself, and can be drained as well.
 final class ClusterComponent {
-    private static final String DRAIN_LOOP = "drain";
-
     /// How long no request may come to a draining gateway until it counts as empty.
     private static final Duration GATEWAY_QUIET = Duration.ofSeconds(5);
 
     private final Wiring wiring;
+    private final Loops.Group following;
     private final Drain drain;
     private final OwnState state;
     private final Optional<GossipComponent> gossip;
@@ -50,6 +45,7 @@ final class ClusterComponent {
     /// Joins the cluster without an epoch, so that this process replaces no other one yet.
     ClusterComponent(Wiring wiring) throws CommandException, IOException {
         this.wiring = wiring;
+        following = wiring.threads();
         drain = new Drain(
                 wiring.get(NodeSettings.NODE_ID_KEY),
                 wiring.directory().resolve("drain"),
@@ -105,11 +101,11 @@ final class ClusterComponent {
             announce();
         });
         drain.follow(store, view);
-        wiring.loops().start(DRAIN_LOOP, drain);
+        following.start("drain", drain.job());
     }
 
     void stopFollowing() {
-        wiring.loops().stop(DRAIN_LOOP, wiring.stopTimeout());
+        following.stop();
     }
 
     /// Whether this node can lead the control plane. Call this after [#follow].
@@ -121,8 +117,8 @@ final class ClusterComponent {
     ControlComponent startControl() {
         ControlComponent control =
                 ControlComponent.start(wiring, store.orElseThrow(), gossip.orElseThrow(), state.epoch());
-        state.announcePlan(control::plan);
-        wakeControl = control::wake;
+        state.announcePlan(control.plane()::plan);
+        wakeControl = control.job()::runSoon;
         return control;
     }
 
@@ -154,15 +150,6 @@ final class ClusterComponent {
     /// Lets the control plane of this process, if there is one, plan at once.
     void wakeControl() {
         wakeControl.run();
-    }
-
-    /// The page for the admin port. Call this after [#follow].
-    AdminApi.Cluster page() {
-        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
-        ArchiveReader own = new ArchiveReader(new FileDisk(), wiring.directory().resolve("archive"));
-        return new ClusterPage(
-                self, view, node -> outOfReach.test(node), drain, store, () -> wakeControl.run(),
-                new ArchiveSizes(self, own, wiring.directory().path(), archives));
     }
 
     /// Tells the clients and the other members that this process is about to stop.

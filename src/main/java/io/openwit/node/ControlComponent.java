@@ -1,7 +1,8 @@
 package io.openwit.node;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.model.RoutingPlan;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
@@ -10,13 +11,7 @@ import io.openwit.config.ClusterSettings;
 import java.time.Duration;
 
 /// The control plane in this process.
-final class ControlComponent {
-    private static final String LOOP = "control";
-
-    private final Wiring wiring;
-    private final GossipComponent gossip;
-    private final ControlPlane plane;
-
+record ControlComponent(ControlPlane plane, Job job, Loops.Group thread, GossipComponent gossip) {
     /// @param epoch of this start of the node
     static ControlComponent start(Wiring wiring, ControlStore store, GossipComponent gossip, long epoch) {
         String start = wiring.get(NodeSettings.NODE_ID_KEY) + "." + epoch + "."
@@ -33,28 +28,14 @@ final class ControlComponent {
                 Duration.ofSeconds(wiring.get(ClusterSettings.CONTROL_INTERVAL)),
                 wiring.clocks(),
                 wiring.telemetry());
-        wiring.loops().start(LOOP, plane);
-        return new ControlComponent(wiring, gossip, plane);
-    }
-
-    private ControlComponent(Wiring wiring, GossipComponent gossip, ControlPlane plane) {
-        this.wiring = wiring;
-        this.gossip = gossip;
-        this.plane = plane;
-    }
-
-    /// What this node announces for the routing.
-    RoutingPlan plan() {
-        return plane.plan();
-    }
-
-    /// Makes the plane look for a changed drain at once.
-    void wake() {
-        plane.wake();
+        Job job = Job.every(ControlPlane.INTERVAL, wiring.clocks(), plane::step);
+        Loops.Group thread = wiring.threads();
+        thread.start("control", job);
+        return new ControlComponent(plane, job, thread, gossip);
     }
 
     void stop() {
-        if (wiring.loops().stop(LOOP, wiring.stopTimeout())) {
+        if (thread.stop()) {
             plane.stop();
             gossip.announce();
         }

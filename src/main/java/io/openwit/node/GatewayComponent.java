@@ -1,10 +1,11 @@
 package io.openwit.node;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
@@ -161,7 +162,7 @@ final class GatewayComponent {
                 grpcServer.start();
                 return grpcServer.port();
             });
-            wiring.loops().start("grpc-access", new AccessWatch(wiring.clocks(), grpcServer::checkStreams));
+            wiring.loops().start("grpc-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), grpcServer::checkStreams));
         }
         OtlpHttpServer httpServer = http;
         if (httpServer != null) {

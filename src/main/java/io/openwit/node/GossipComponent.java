@@ -2,15 +2,14 @@ package io.openwit.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Member;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
-import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.cluster.MemberFile;
 import io.openwit.cluster.OwnMember;
@@ -30,9 +29,8 @@ import java.util.function.Supplier;
 
 /// This process as a member of the cluster: opens the gossip port, and tells the other members what it does.
 final class GossipComponent {
-    private static final String RECEIVER = "gossip";
-    private static final String ANNOUNCER = "gossip-state";
-    private static final String MEMBER_FILE = "gossip-members";
+    private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration SAVE_INTERVAL = Duration.ofMillis(500);
 
     /// Limits the goodbye to the other members. In a cluster of 100 it takes 2 seconds.
     private static final Duration GOODBYE = Duration.ofSeconds(5);
@@ -44,6 +42,9 @@ final class GossipComponent {
     private final OwnMember own;
     private final Membership membership;
     private final MemberFile file;
+    private final Loops.Group receiving;
+    private final Loops.Group announcing;
+    private final Loops.Group saving;
 
     /// Joins the cluster, if the configuration names one.
     ///
@@ -91,19 +92,22 @@ final class GossipComponent {
         this.own = own;
         this.membership = membership;
         file = new MemberFile(wiring.directory().resolve("members"), membership::knownAddresses);
+        receiving = wiring.threads();
+        announcing = wiring.threads();
+        saving = wiring.threads();
     }
 
     private void join() throws CommandException {
         membership.lookFor(file.read());
-        wiring.loops().start(RECEIVER, membership.receiver());
+        receiving.start("gossip", membership.receiver());
         try {
             membership.join();
         } catch (IOException e) {
             stop();
             throw CommandException.failed(String.valueOf(e.getMessage()), e);
         }
-        wiring.loops().start(ANNOUNCER, new Announcer());
-        wiring.loops().start(MEMBER_FILE, file);
+        announcing.start("gossip-state", Job.every(ANNOUNCE_INTERVAL, wiring.clocks(), this::announce));
+        saving.start("gossip-members", Job.every(SAVE_INTERVAL, wiring.clocks(), file::step));
     }
 
     private static Supplier<SharedSecret> secret(Wiring wiring) throws CommandException {
@@ -112,23 +116,15 @@ final class GossipComponent {
             return () -> SharedSecret.NONE;
         }
         try {
-            ReloadedFiles<SharedSecret> secret = ReloadedFiles.open(
-                    Alarm.GOSSIP_SECRET_FILE,
-                    List.of(file.get()),
-                    (contents, before) -> {
-                        byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);
-                        if (text.length < SharedSecret.MIN_BYTES) {
-                            throw new MistakenFileException(file.get() + ":1: the secret must have at least "
-                                    + SharedSecret.MIN_BYTES
-                                    + " characters, such as the output of openssl rand -hex 32");
-                        }
-                        return before.map(old -> old.replacedBy(text, wiring.clocks().monotonicNanos()))
-                                .orElseGet(() -> new SharedSecret(text));
-                    },
-                    wiring.clocks(),
-                    wiring.telemetry());
-            wiring.loops().start("gossip-secret", secret);
-            return secret::current;
+            return wiring.watch("gossip-secret", Alarm.GOSSIP_SECRET_FILE, file.get(), (contents, before) -> {
+                byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);
+                if (text.length < SharedSecret.MIN_BYTES) {
+                    throw new MistakenFileException(file.get() + ":1: the secret must have at least "
+                            + SharedSecret.MIN_BYTES + " characters, such as the output of openssl rand -hex 32");
+                }
+                return before.map(old -> old.replacedBy(text, wiring.clocks().monotonicNanos()))
+                        .orElseGet(() -> new SharedSecret(text));
+            });
         } catch (MistakenFileException e) {
             throw CommandException.usage(ClusterSettings.GOSSIP_SECRET.name() + ": " + e.getMessage(), e);
         }
@@ -152,30 +148,11 @@ final class GossipComponent {
 
     /// Leaves the cluster.
     void stop() {
-        wiring.loops().stop(ANNOUNCER, wiring.stopTimeout());
+        announcing.stop();
         membership.leave(GOODBYE);
-        if (wiring.loops().stop(MEMBER_FILE, wiring.stopTimeout())) {
+        if (saving.stop()) {
             file.step();
         }
-        wiring.loops().stop(RECEIVER, wiring.stopTimeout());
-        wiring.loops().stop("gossip-secret", wiring.stopTimeout());
-    }
-
-    /// Announces what has changed, at most once a second.
-    private final class Announcer implements Stepper {
-        private static final long INTERVAL_NANOS = 1_000_000_000L;
-
-        private final Wakeup wakeup = new Wakeup();
-
-        @Override
-        public boolean step() {
-            announce();
-            return false;
-        }
-
-        @Override
-        public void awaitWork(long maxNanos) {
-            wakeup.await(INTERVAL_NANOS);
-        }
+        receiving.stop();
     }
 }

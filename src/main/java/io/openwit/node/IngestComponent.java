@@ -3,11 +3,12 @@ package io.openwit.node;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.Erasures;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
 import io.openwit.base.process.Wiring;
@@ -138,7 +139,7 @@ final class IngestComponent {
             bulk.start();
             return bulk.port();
         });
-        ofDoor.start("bulk-access", new AccessWatch(wiring.clocks(), bulk::checkAccess));
+        ofDoor.start("bulk-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
     }
 
     void closeDoor() {

@@ -1,9 +1,8 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi.KafkaPage;
-import io.openwit.admin.api.KafkaPages;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.KafkaRules;
 import io.openwit.door.kafka.KafkaClient;
@@ -34,6 +33,7 @@ public final class KafkaComponent {
 
     private final Wiring wiring;
     private final KafkaSource source;
+    private final Loops.Group thread;
     private boolean isStopped;
 
     /// Starts to read.
@@ -60,15 +60,12 @@ public final class KafkaComponent {
         } catch (KafkaFailure e) {
             throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e);
         }
-        wiring.loops().start(LOOP, source);
+        thread = wiring.threads();
+        thread.start(LOOP, source);
     }
 
     KafkaStatus status() {
         return source.status();
-    }
-
-    KafkaPage page() {
-        return KafkaPages.of(wiring.config(), source.status());
     }
 
     /// Settles the records in flight and leaves the group. If the client does not end in time, the node ends without
@@ -76,7 +73,7 @@ public final class KafkaComponent {
     void stop() {
         // A broker that is away must leave time for the other doors and for the followers of the WAL.
         Duration limit = wiring.stopTimeout().dividedBy(2);
-        if (isStopped || !wiring.loops().stop(LOOP, limit)) {
+        if (isStopped || !thread.stop(limit)) {
             return;
         }
         isStopped = true;

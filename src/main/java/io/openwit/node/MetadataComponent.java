@@ -1,6 +1,5 @@
 package io.openwit.node;
 
-import io.openwit.admin.api.BatchPages;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
@@ -13,7 +12,6 @@ import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.ControlTables;
 import io.openwit.config.rules.PostgresRules;
 import io.openwit.follower.metastore.ArchiveTables;
-import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.NodeBacklogs;
 import io.openwit.follower.metastore.NodeBatches;
@@ -181,10 +179,6 @@ public final class MetadataComponent {
     FingerprintKey sharedKey() throws CommandException, InterruptedException {
         FingerprintKey drawn = new FingerprintKey(wiring.random().nextLong(), wiring.random().nextLong());
         return isNew() ? drawn : interruptibly(() -> queries.sharedKey(drawn));
-    }
-
-    BatchPages pages() {
-        return new BatchPages(new BatchFinder(database));
     }
 
     NodeBacklogs backlogs() {

@@ -4,12 +4,12 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.api.AuditFile;
 import io.openwit.admin.backup.Restore;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.base.process.DiskWatch;
 import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
     private static final Logger LOG = Logger.getLogger(NodeRuntime.class.getName());
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
+    private static final Duration DISK_LOOK = Duration.ofMillis(100);
 
     private final Config config;
     private final Consumer<String> fatal;
@@ -109,7 +110,9 @@ public final class NodeRuntime {
         stops.add("watchers of files", wiring.loops()::endRemaining);
         Tracing.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
-        wiring.loops().start("disk-watch", new DiskWatch(new FileDisk(), directory.path(), clocks, counting.metrics()));
+        // It has its own thread, so that a volume that hangs delays no scrape.
+        wiring.loops().start("disk-watch", Job.every(DISK_LOOK, clocks,
+                () -> counting.metrics().diskFreeBytes.set(new FileDisk().usableBytes(directory.path()))));
         counting.metrics().buildInfo.addLabelValues(Release.version(), wiring.role().label());
         startAudit(wiring);
         Startup startup = new Startup(wiring, memory, goodbyes, stops);
@@ -150,9 +153,10 @@ public final class NodeRuntime {
     /// Stopped last, so that the file has the events of the other components.
     private void startAudit(Wiring wiring) {
         AuditFile audit = new AuditFile(wiring.directory().path(), wiring.telemetry(), AuditFile.MAX_BYTES);
-        wiring.loops().start("audit", audit);
+        Loops.Group thread = wiring.threads();
+        thread.start("audit", audit);
         stops.add("audit", () -> {
-            if (wiring.loops().stop("audit", wiring.stopTimeout())) {
+            if (thread.stop()) {
                 wiring.telemetry().audit().summarise();
                 audit.step();
             }

@@ -5,14 +5,12 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
-import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.SpanExport;
 import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.config.rules.TracingRules;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -45,14 +43,8 @@ final class Tracing {
         if (file.isEmpty()) {
             return Optional.empty();
         }
-        ReloadedFiles<String> token = ReloadedFiles.open(
-                Alarm.TRACING_TOKEN_FILE,
-                List.of(file.get()),
-                (contents, _) -> TracingRules.token(file.get(), contents.getFirst()),
-                wiring.clocks(),
-                wiring.telemetry());
-        wiring.loops().start("tracing-token", token);
-        return Optional.of(token::current);
+        return Optional.of(wiring.watch("tracing-token", Alarm.TRACING_TOKEN_FILE, file.get(),
+                (contents, _) -> TracingRules.token(file.get(), contents.getFirst())));
     }
 
     private static Optional<SpanExport.Trust> trust(Wiring wiring) throws MistakenFileException {

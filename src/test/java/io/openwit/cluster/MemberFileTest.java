@@ -1,6 +1,7 @@
 package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,6 +43,6 @@ class MemberFileTest {
         Files.createDirectories(directory.resolve("members/in-the-way"));
 
         assertThat(open().read()).isEmpty();
-        assertThat(open().step()).isFalse();
+        assertThatCode(open()::step).doesNotThrowAnyException();
     }
 }

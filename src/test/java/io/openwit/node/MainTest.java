@@ -7,9 +7,9 @@ import com.sun.net.httpserver.HttpServer;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
 import io.openwit.cli.Main;
-import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.TokenSet;
+import io.openwit.gateway.access.TokensFileParser;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -166,7 +166,7 @@ class MainTest {
 
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).hasSize(2);
-        TokenSet tokens = new TokensFileParser().parse(Path.of("tokens.yaml"), "tokens:\n" + lines.get(1) + "\n");
+        TokenSet tokens = TokensFileParser.parse(Path.of("tokens.yaml"), "tokens:\n" + lines.get(1) + "\n");
         Token token = tokens.tokens().getFirst();
         assertThat(token.sha256()).isEqualTo(Token.sha256Of(lines.getFirst()));
         assertThat(token.tenant().value()).isEqualTo("acme");

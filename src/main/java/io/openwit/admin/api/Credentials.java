@@ -17,7 +17,6 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.rules.TlsRules;
 import io.openwit.config.rules.TokenRules;
-import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.PresentedToken;
 import io.openwit.gateway.access.Token;
@@ -221,8 +220,7 @@ public final class Credentials {
             return known;
         }
         try {
-            TokenFile opened =
-                    TokenFile.open(file, new TokensFileParser(), clocks, telemetry);
+            TokenFile opened = TokenFile.open(file, clocks, telemetry);
             files.put(file, opened);
             loops.start("tokens-" + files.size(), opened.watcher());
             return opened;

@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -72,13 +73,9 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
     public static final ValueType<HostPort> HOST_PORT = ofText("HOST:PORT", HostPort::parse, HostPort::toString);
 
     /// The origin of a web page, as browsers send it: without a path, in lower case.
-    public static final ValueType<String> ORIGIN = ofText("an origin such as https://shop.example, or *", text -> {
-        String origin = text.toLowerCase(Locale.ROOT).replaceFirst("(?<=[^/])/$", "");
-        if (!ORIGIN_FORM.matcher(origin).matches()) {
-            throw new IllegalArgumentException();
-        }
-        return origin;
-    }, text -> text);
+    public static final ValueType<String> ORIGIN = ofText("an origin such as https://shop.example, or *",
+            text -> text.toLowerCase(Locale.ROOT).replaceFirst("(?<=[^/])/$", ""), text -> text)
+            .where(ORIGIN_FORM.asMatchPredicate());
 
     public static final ValueType<Duration> DURATION_TEXT =
             ofText("a time, such as 200ms, 30s, 5m, 1h or 7d", ValueType::duration, ValueType::show);
@@ -142,47 +139,32 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
         return secret && !text.isEmpty() ? "********" : text;
     }
 
+    /// This type with only the values that pass a check.
+    public ValueType<T> where(Predicate<T> isValid) {
+        Reader<T> checking = (value, parts) ->
+                Optional.of(reader.read(value, parts)).filter(isValid).orElseThrow(IllegalArgumentException::new);
+        return new ValueType<>(form, checking, writer, secret);
+    }
+
     public static ValueType<Integer> integer(int min, int max) {
         String form = max == Integer.MAX_VALUE ? "a whole number from " + min : "a whole number, " + min + " to " + max;
-        return ofText(form, text -> {
-            int value = Integer.parseInt(text);
-            if (value < min || value > max) {
-                throw new IllegalArgumentException();
-            }
-            return value;
-        }, String::valueOf);
+        return ofText(form, Integer::parseInt, String::valueOf).where(value -> value >= min && value <= max);
     }
 
     public static ValueType<Double> decimal(double min, double max) {
-        return ofText("a number, " + min + " to " + max, text -> {
-            double value = Double.parseDouble(text);
-            if (!(value >= min && value <= max)) {
-                throw new IllegalArgumentException();
-            }
-            return value;
-        }, String::valueOf);
+        return ofText("a number, " + min + " to " + max, Double::parseDouble, String::valueOf)
+                .where(value -> value >= min && value <= max);
     }
 
     /// A size in bytes.
     public static ValueType<Long> size(long min, long max) {
         String form = "a size such as 64MiB, " + showSize(min) + " to " + showSize(max);
-        return ofText(form, text -> {
-            long bytes = bytes(text);
-            if (bytes < min || bytes > max) {
-                throw new IllegalArgumentException();
-            }
-            return bytes;
-        }, ValueType::showSize);
+        return ofText(form, ValueType::bytes, ValueType::showSize).where(bytes -> bytes >= min && bytes <= max);
     }
 
     public static ValueType<Duration> time(Duration min, Duration max) {
-        return ofText("a time such as 30s, " + show(min) + " to " + show(max), text -> {
-            Duration time = duration(text);
-            if (time.compareTo(min) < 0 || time.compareTo(max) > 0) {
-                throw new IllegalArgumentException();
-            }
-            return time;
-        }, ValueType::show);
+        return ofText("a time such as 30s, " + show(min) + " to " + show(max), ValueType::duration, ValueType::show)
+                .where(time -> time.compareTo(min) >= 0 && time.compareTo(max) <= 0);
     }
 
     /// One of the names of an enum, in lower case.

@@ -7,12 +7,14 @@ import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.reload.MistakenFileException;
 import java.nio.file.Path;
+import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the parts of a YAML file, and collects all its mistakes with their lines. A part with a mistake is left out,
@@ -86,6 +88,28 @@ public final class YamlForm {
         }
         wrong(field == null ? line : field.line(), owner + " needs " + name);
         return Optional.empty();
+    }
+
+    /// Makes a value; empty if `making` refuses it, whose message is then the mistake.
+    public <T> Optional<T> made(int line, Supplier<T> making) {
+        try {
+            return Optional.of(making.get());
+        } catch (IllegalArgumentException e) {
+            wrong(line, e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /// The value of a field that may be missing; empty also if it has another type, which is a mistake.
+    public <T> Optional<T> value(Map<String, Field> fields, String name, ValueType<T> type) {
+        return Optional.ofNullable(fields.get(name)).flatMap(field -> {
+            try {
+                return Optional.of(type.read(field.value(), this));
+            } catch (IllegalArgumentException | DateTimeException _) {
+                wrong(field.line(), name + " must be " + type.form());
+                return Optional.empty();
+            }
+        });
     }
 
     /// Notes a mistake.

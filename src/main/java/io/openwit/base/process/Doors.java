@@ -4,6 +4,7 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.HostPort;
 import java.io.IOException;
 import java.net.BindException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.logging.Logger;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The addresses that this process listens on, in the order of the `ready` line.
 public final class Doors {
+    /// How often a door checks the clients of its open streams, because tokens expire and are removed.
+    public static final Duration ACCESS_CHECK = Duration.ofSeconds(1);
+
     private static final Logger LOG = Logger.getLogger(Doors.class.getName());
     private static final String[] ORDER = {"grpc", "http", "bulk", "flight", "admin", "gossip", "probes"};
 

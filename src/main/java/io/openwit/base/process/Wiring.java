@@ -5,14 +5,19 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.NodeTls;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// What every component of a node needs.
@@ -53,6 +58,14 @@ public record Wiring(
     /// A new group of loops, each of which gets [#stopTimeout] to end.
     public Loops.Group threads() {
         return loops.group(this::stopTimeout);
+    }
+
+    /// Reads a file of the operator, and starts a thread that reads it again when it changes, until the node stops.
+    public <T> Supplier<T> watch(String thread, Alarm alarm, Path file, ReloadedFiles.Loader<T> loader)
+            throws MistakenFileException {
+        ReloadedFiles<T> content = ReloadedFiles.open(alarm, List.of(file), loader, clocks, telemetry);
+        loops.start(thread, content);
+        return content::current;
     }
 
     /// How long a thread may take to end. It shrinks while the node stops.

@@ -1,8 +1,8 @@
 package io.openwit.base.reload;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,9 +39,8 @@ public final class ReloadedFiles<T> implements Stepper {
     private final Alarm alarm;
     private final List<Path> files;
     private final Loader<T> loader;
-    private final Clocks clocks;
+    private final Job checks;
     private final Telemetry telemetry;
-    private final Wakeup wakeup = new Wakeup();
     private volatile T current;
 
     /// Stamps of the files when they were last read; null after a failure or a request, so that they are read again.
@@ -51,8 +51,6 @@ public final class ReloadedFiles<T> implements Stepper {
 
     /// Why the files were last refused; empty if their content is in force.
     private String mistake = "";
-
-    private long checkedNanos;
 
     /// The number of [ReloadRequests] at the last check.
     private long requests = ReloadRequests.count();
@@ -76,27 +74,19 @@ public final class ReloadedFiles<T> implements Stepper {
     public static <T> ReloadedFiles<T> open(
             Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
-        List<Stamp> stamps = stamps(files);
-        return new ReloadedFiles<>(
-                alarm, files, loader, clocks, telemetry, stamps, loader.load(contents(files), Optional.empty()));
+        return new ReloadedFiles<>(alarm, files, loader, clocks, telemetry);
     }
 
-    private ReloadedFiles(
-            Alarm alarm,
-            List<Path> files,
-            Loader<T> loader,
-            Clocks clocks,
-            Telemetry telemetry,
-            List<Stamp> read,
-            T current) {
+    private ReloadedFiles(Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
+            throws MistakenFileException {
         this.alarm = alarm;
         this.files = List.copyOf(files);
         this.loader = loader;
-        this.clocks = clocks;
         this.telemetry = telemetry;
-        this.read = read;
-        this.current = current;
-        checkedNanos = clocks.monotonicNanos();
+        read = stamps(files);
+        current = loader.load(contents(files), Optional.empty());
+        Duration interval = Duration.ofNanos(CHECK_NANOS);
+        checks = Job.every(interval, clocks, this::check).after(interval);
     }
 
     /// The content that is in force.
@@ -107,11 +97,10 @@ public final class ReloadedFiles<T> implements Stepper {
     /// Checks the files once every [#CHECK_NANOS].
     @Override
     public boolean step() {
-        long now = clocks.monotonicNanos();
-        if (now - checkedNanos < CHECK_NANOS) {
-            return false;
-        }
-        checkedNanos = now;
+        return checks.step();
+    }
+
+    private void check() {
         long requested = ReloadRequests.count();
         if (requested != requests) {
             requests = requested;
@@ -120,17 +109,17 @@ public final class ReloadedFiles<T> implements Stepper {
         try {
             List<Stamp> stamps = stamps(files);
             if (stamps.equals(read)) {
-                return false;
+                return;
             }
             if (!stamps.equals(changing)) {
                 // The files may still be written.
                 changing = stamps;
-                return false;
+                return;
             }
             List<byte[]> contents = contents(files);
             if (!stamps(files).equals(stamps)) {
                 // A writer has begun since the stamps were taken, so the contents may be incomplete.
-                return false;
+                return;
             }
             current = loader.load(contents, Optional.of(current));
             read = stamps;
@@ -138,7 +127,6 @@ public final class ReloadedFiles<T> implements Stepper {
             telemetry.alarms().clear(alarm, names());
             telemetry.audit().fileReloaded(names(), "");
             LOG.log(Level.INFO, "file read again: {0}", names());
-            return true;
         } catch (MistakenFileException e) {
             String before = mistake;
             mistake = String.valueOf(e.getMessage());
@@ -148,13 +136,7 @@ public final class ReloadedFiles<T> implements Stepper {
             // A file that was missing may come back unchanged.
             read = null;
             telemetry.alarms().raise(alarm, names(), mistake + "; what was read before stays in force");
-            return true;
         }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(Math.min(maxNanos, CHECK_NANOS));
     }
 
     private String names() {

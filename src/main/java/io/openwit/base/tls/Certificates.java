@@ -2,9 +2,9 @@ package io.openwit.base.tls;
 
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,16 +35,15 @@ import javax.net.ssl.X509TrustManager;
 /// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
 public final class Certificates implements Stepper {
     /// Interval at which doors with CAs forget their sessions, and check the certificates of their open connections.
-    static final long RECHECK_NANOS = 10_000_000_000L;
+    private static final Duration RECHECK = Duration.ofSeconds(10);
 
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Wakeup wakeup = new Wakeup();
     private final Map<List<Path>, Shown> shown = new HashMap<>();
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
     private final List<CheckingDoor> checkingDoors = new ArrayList<>();
-    private long recheckedNanos;
+    private final Job recheck;
 
     /// A certificate with its key, and what shows it in handshakes.
     private record Shown(Path file, ReloadedFiles<Identity> files, AdvancedTlsX509KeyManager keys) {}
@@ -57,7 +57,7 @@ public final class Certificates implements Stepper {
     public Certificates(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
         this.telemetry = telemetry;
-        recheckedNanos = clocks.monotonicNanos();
+        recheck = Job.every(RECHECK, clocks, this::recheckClients).after(RECHECK);
     }
 
     /// The TLS of a door.
@@ -170,28 +170,23 @@ public final class Certificates implements Stepper {
     /// Takes over files that have changed, and checks the clients again if that is due.
     @Override
     public boolean step() {
-        boolean changed = false;
         for (Shown each : shown.values()) {
             Identity before = each.files().current();
-            changed |= each.files().step();
+            each.files().step();
             if (!each.files().current().equals(before)) {
                 show(each.files().current(), each.keys());
             }
             watch(each);
         }
-        boolean isDue = clocks.monotonicNanos() - recheckedNanos >= RECHECK_NANOS;
         for (Trusted each : trusted.values()) {
             List<X509Certificate> before = each.files().current();
-            changed |= each.files().step();
+            each.files().step();
             if (!each.files().current().equals(before)) {
                 trust(each.files().current(), each.check());
-                isDue = true;
+                recheck.runSoon();
             }
         }
-        if (isDue) {
-            recheckClients();
-        }
-        return changed;
+        return recheck.step();
     }
 
     private void watch(Shown each) {
@@ -209,16 +204,10 @@ public final class Certificates implements Stepper {
     }
 
     private void recheckClients() {
-        recheckedNanos = clocks.monotonicNanos();
         for (CheckingDoor door : checkingDoors) {
             // The sessions go first, so that a client that connects again shows the certificate that it has by then.
             door.sessions().forgetSessions();
             door.clients().dismissInvalid();
         }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(Math.min(maxNanos, ReloadedFiles.CHECK_NANOS));
     }
 }

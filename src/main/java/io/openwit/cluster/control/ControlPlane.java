@@ -8,8 +8,6 @@ import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.ControlStore.Lease;
@@ -26,17 +24,17 @@ import java.util.stream.Collectors;
 
 /// The part of one control node in the control plane. It tries to lead, and makes the [RoutingPlan] while it does.
 ///
-/// One thread steps it. [#plan] is thread-safe.
+/// One thread calls [#step] after each [#INTERVAL]. [#plan] is thread-safe.
 ///
 /// A leader measures its lease from the moment before it asked for it, so it stops before the store's clock ends the
 /// lease. The process can still be paused between the look at its clock and the announcement. Such a late plan has an
 /// older term than that of the next leader, and is ignored.
-public final class ControlPlane implements Stepper {
+public final class ControlPlane {
     /// Length of the lease. After the leader was killed, no control node leads for so long.
     public static final Duration LEASE = Duration.ofSeconds(10);
 
     /// Interval between two renewals of the lease, and two looks for drains.
-    static final Duration INTERVAL = Duration.ofSeconds(1);
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /// Limits the nodes in a plan, because the metadata of a member has little room. Drained nodes say so themselves.
     static final int MAX_NODES = 40;
@@ -54,7 +52,6 @@ public final class ControlPlane implements Stepper {
     private final Duration lookInterval;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Wakeup wakeup = new Wakeup();
 
     /// The last order for each member that has one. They outlive a Postgres that loses them.
     private Map<NodeId, DrainOrder> orders = Map.of();
@@ -94,8 +91,7 @@ public final class ControlPlane implements Stepper {
         lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
     }
 
-    @Override
-    public boolean step() {
+    public void step() {
         long asked = clocks.monotonicNanos();
         try {
             Lease held = store.lease(start, highestTerm(), lease);
@@ -116,17 +112,6 @@ public final class ControlPlane implements Stepper {
         } else {
             loads.stop();
         }
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(Math.min(INTERVAL.toNanos(), lease.toNanos() / 5));
-    }
-
-    /// Makes the next step begin at once.
-    public void wake() {
-        wakeup.wake();
     }
 
     /// The highest term that any member has announced. Postgres may have been restored from an older copy, and gateways

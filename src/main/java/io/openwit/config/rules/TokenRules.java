@@ -28,7 +28,7 @@ public final class TokenRules {
         }
         List<String> mistakes = new ArrayList<>();
         for (ConfigKey<Optional<Path>> key : keys) {
-            config.get(key).ifPresent(file -> TokenFile.mistakes(file, new TokensFileParser())
+            config.get(key).ifPresent(file -> TokenFile.mistakes(file)
                     .forEach(mistake -> mistakes.add(config.where(key) + key.name() + ": " + mistake)));
         }
         return mistakes;

@@ -1,8 +1,12 @@
 package io.openwit.follower.output;
 
 import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ValueType.GIB;
+import static io.openwit.base.keys.ValueType.KIB;
+import static io.openwit.base.keys.ValueType.MIB;
 import static io.openwit.base.keys.ValueType.PATH;
 import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.TIB;
 import static io.openwit.base.keys.ValueType.choice;
 import static io.openwit.base.keys.ValueType.decimal;
 import static io.openwit.base.keys.ValueType.optional;
@@ -10,7 +14,7 @@ import static io.openwit.base.keys.ValueType.size;
 import static io.openwit.base.keys.ValueType.time;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.KeySection;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.TlsKeys;
@@ -25,7 +29,6 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,91 +41,86 @@ public final class OutputKeys {
 
     static final String FLIGHT = "flight";
 
-    private static final long KIB = 1L << 10;
-    private static final long MIB = 1L << 20;
-    private static final long GIB = 1L << 30;
-    private static final long TIB = 1L << 40;
-
-    private static final List<ConfigKey<?>> ALL = new ArrayList<>();
+    private static final KeySection ENTRY = new KeySection();
 
     /// The keys by which an output proves who it is, and verifies its backend.
     public record Access(ConfigKey<Optional<Path>> tokenFile, TlsKeys tls) {}
 
-    public static final ConfigKey<String> NAME = key(
+    public static final ConfigKey<String> NAME = ENTRY.key(
             "name", OutputTypes.NAME, "",
             "required; names the output in metrics, alarms and commands, and its position in the WAL is kept under"
                     + " this name");
 
-    public static final ConfigKey<Optional<OtlpAddress>> OTLP_ENDPOINT = key(
+    public static final ConfigKey<Optional<OtlpAddress>> OTLP_ENDPOINT = ENTRY.key(
             "otlp.endpoint", optional(OutputTypes.OTLP_ADDRESS), Optional.empty(),
             "the backend, such as https://otlp.example; over HTTP, /v1/logs, /v1/traces or /v1/metrics is added to its"
                     + " path; for gRPC also HOST:PORT, grpc://HOST:PORT or grpc+tls://HOST:PORT; USER:PASSWORD@ before"
                     + " the host is sent as basic authentication; credentials and a query are never shown");
-    public static final ConfigKey<Optional<Protocol>> OTLP_PROTOCOL = key(
+    public static final ConfigKey<Optional<Protocol>> OTLP_PROTOCOL = ENTRY.key(
             "otlp.protocol", optional(choice(Protocol.class)), Optional.empty(),
             "OTLP over HTTP or over gRPC; by default http, or grpc if the endpoint begins with grpc:// or grpc+tls://");
-    public static final ConfigKey<Encoding> OTLP_COMPRESSION = key(
+    public static final ConfigKey<Encoding> OTLP_COMPRESSION = ENTRY.key(
             "otlp.compression", choice(Encoding.class), Encoding.GZIP, "how requests are compressed");
-    public static final ConfigKey<Map<String, String>> OTLP_HEADERS = key(
+    public static final ConfigKey<Map<String, String>> OTLP_HEADERS = ENTRY.key(
             "otlp.headers", OutputHeaders.TYPE, Map.of(),
             "headers of each request, such as {X-Scope-OrgID: \"{tenant}\"}; {tenant} stands for the tenant of the"
                     + " rows; the values are never shown");
-    public static final ConfigKey<Optional<Path>> OTLP_HEADERS_FILE = key(
+    public static final ConfigKey<Optional<Path>> OTLP_HEADERS_FILE = ENTRY.key(
             "otlp.headers_file", optional(PATH), Optional.empty(),
             "file with further headers, as lines of the form Name: value, or as YAML; read again when it changes");
     public static final Access OTLP_ACCESS = access(OTLP, "https:// or grpc+tls://");
-    public static final ConfigKey<Long> OTLP_MAX_REQUEST = key(
+    public static final ConfigKey<Long> OTLP_MAX_REQUEST = ENTRY.key(
             "otlp.max_request_bytes", size(KIB, 64 * MIB), (long) OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES,
             "size of a request before compression; a larger row is sent alone");
-    public static final ConfigKey<Long> OTLP_MAX_IN_FLIGHT = key(
+    public static final ConfigKey<Long> OTLP_MAX_IN_FLIGHT = ENTRY.key(
             "otlp.max_in_flight_bytes", size(KIB, 4 * GIB), OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
             "bytes of the requests that are sent but not answered yet; one request may always be in flight");
-    public static final ConfigKey<Duration> OTLP_TIMEOUT = key(
+    public static final ConfigKey<Duration> OTLP_TIMEOUT = ENTRY.key(
             "otlp.timeout", time(Duration.ofMillis(100), Duration.ofHours(1)), OtlpEndpoint.DEFAULT_TIMEOUT,
             "a request without an answer is sent again after this time, so the backend may get its rows twice");
 
-    public static final ConfigKey<Optional<FlightEndpoint>> FLIGHT_ENDPOINT = key(
+    public static final ConfigKey<Optional<FlightEndpoint>> FLIGHT_ENDPOINT = ENTRY.key(
             "flight.endpoint", optional(OutputTypes.FLIGHT_ENDPOINT), Optional.empty(),
             "the Flight server, such as grpc://host:9401");
     public static final Access FLIGHT_ACCESS = access(FLIGHT, "grpc+tls://");
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = asForTheHandoff(HandoffSettings.FLIGHT_ACKNOWLEDGE);
     public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = asForTheHandoff(HandoffSettings.FLIGHT_STREAM_BATCHES);
-    public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = key(
+    public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = ENTRY.key(
             "flight.max_in_flight_bytes", size(MIB, 4 * GIB), HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
             "bytes that are sent but not answered yet");
     public static final ConfigKey<Compression> FLIGHT_COMPRESSION = asForTheHandoff(HandoffSettings.FLIGHT_COMPRESSION);
 
-    public static final ConfigKey<List<Signal>> SIGNALS = key(
+    public static final ConfigKey<List<Signal>> SIGNALS = ENTRY.key(
             "signals", OutputTypes.someOf(choice(Signal.class)), List.of(Signal.values()),
             "the signals that the output gets");
-    public static final ConfigKey<List<TenantId>> TENANTS = key(
+    public static final ConfigKey<List<TenantId>> TENANTS = ENTRY.key(
             "tenants", OutputTypes.someOf(OutputTypes.TENANT), List.of(),
             "the tenants whose rows the output gets; by default all");
-    public static final ConfigKey<Optional<Integer>> MIN_SEVERITY = key(
+    public static final ConfigKey<Optional<Integer>> MIN_SEVERITY = ENTRY.key(
             "select.min_severity", optional(OutputTypes.SEVERITY), Optional.empty(),
             "leaves out log records with a lower severity; a record without a severity number is judged by its severity"
                     + " text, and is sent if that names no known level");
-    public static final ConfigKey<List<String>> SERVICES = key(
+    public static final ConfigKey<List<String>> SERVICES = ENTRY.key(
             "select.services", OutputTypes.someOf(TEXT), List.of(),
             "leaves out the rows of all other services, such as [checkout, \"pay*\"]; * stands for any text; a row"
                     + " without service.name has the empty name");
-    public static final ConfigKey<List<String>> EXCLUDE = key(
+    public static final ConfigKey<List<String>> EXCLUDE = ENTRY.key(
             "select.exclude.<key>", OutputTypes.someOf(TEXT), List.of(),
             "leaves out a row if any of its own attributes has one of these values, such as {url.path: [/healthz],"
                     + " http.response.status_code: [200]}; keys and values are those after normalisation; the whole"
                     + " value must be equal, and * is no wildcard; 200 matches the number and the text");
-    public static final ConfigKey<Double> SAMPLE = key(
+    public static final ConfigKey<Double> SAMPLE = ENTRY.key(
             "select.sample", decimal(0, 1), 1.0,
             "share of the traces whose spans and log records are sent, chosen by the last 7 bytes of the trace id as in"
                     + " OpenTelemetry's consistent probability sampling; metrics and log records without a trace id"
                     + " are all sent; the tracestate is neither read nor changed, so a backend cannot scale its"
                     + " counts by it");
 
-    public static final ConfigKey<OnLag> ON_LAG = key(
+    public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
             "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"
                     + " the output skips batches and records the gap");
-    public static final ConfigKey<Optional<Long>> MAX_LAG = key(
+    public static final ConfigKey<Optional<Long>> MAX_LAG = ENTRY.key(
             "max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "with on_lag: gap, bytes of the WAL that the output may lag behind; by default a quarter of"
                     + " processing.wal.max_bytes");
@@ -130,34 +128,28 @@ public final class OutputKeys {
     private OutputKeys() {}
 
     public static List<ConfigKey<?>> all() {
-        return List.copyOf(ALL);
+        return ENTRY.keys();
     }
 
     /// @param secureSchemes the beginnings of an endpoint with TLS
     private static Access access(String section, String secureSchemes) {
         return new Access(
-                key(section + ".token_file", optional(PATH), Optional.empty(),
+                ENTRY.key(section + ".token_file", optional(PATH), Optional.empty(),
                         "file with a bearer token; read again when it changes"),
                 new TlsKeys(
-                        key(section + ".tls", optional(BOOLEAN), Optional.empty(),
+                        ENTRY.key(section + ".tls", optional(BOOLEAN), Optional.empty(),
                                 "whether the backend uses TLS; by default if its endpoint begins with " + secureSchemes
                                         + "; the node's section tls does not apply to outputs"),
-                        key(section + ".cert_path", optional(PATH), Optional.empty(),
+                        ENTRY.key(section + ".cert_path", optional(PATH), Optional.empty(),
                                 "PEM file with the certificate that the output shows if it is asked for one"),
-                        key(section + ".key_path", optional(PATH), Optional.empty(),
+                        ENTRY.key(section + ".key_path", optional(PATH), Optional.empty(),
                                 "PEM file with the private key of " + section + ".cert_path"),
-                        key(section + ".ca_path", optional(PATH), Optional.empty(),
+                        ENTRY.key(section + ".ca_path", optional(PATH), Optional.empty(),
                                 "PEM file with the CAs that sign the certificate of the backend; by default the JVM's"
                                         + " trust store decides")));
     }
 
     private static <T> ConfigKey<T> asForTheHandoff(ConfigKey<T> key) {
-        return key(key.name().substring("handoff.".length()), key.type(), key.defaultValue(), key.doc());
-    }
-
-    private static <T> ConfigKey<T> key(String name, ValueType<T> type, T defaultValue, String doc) {
-        ConfigKey<T> key = new ConfigKey<>(name, type, defaultValue, doc, true);
-        ALL.add(key);
-        return key;
+        return ENTRY.key(key.name().substring("handoff.".length()), key.type(), key.defaultValue(), key.doc());
     }
 }

@@ -27,31 +27,23 @@ public final class TokenFile implements Tokens {
     private final Clocks clocks;
     private final ReloadedFiles<TokenSet> file;
 
-    /// Parses the text of a tokens file. The package `node` provides it, because this package cannot read YAML.
-    @FunctionalInterface
-    public interface Parser {
-        /// @param file for messages
-        /// @throws MistakenFileException the text is invalid; the exception has all mistakes
-        TokenSet parse(Path file, String text) throws MistakenFileException;
-    }
-
     /// @throws MistakenFileException the file cannot be read or is invalid
-    public static TokenFile open(Path file, Parser parser, Clocks clocks, Telemetry telemetry)
+    public static TokenFile open(Path file, Clocks clocks, Telemetry telemetry)
             throws MistakenFileException {
         return new TokenFile(
                 ReloadedFiles.open(
                         Alarm.TOKENS_FILE,
                         List.of(file),
-                        (contents, before) -> tokens(file, contents.getFirst(), parser, before),
+                        (contents, before) -> tokens(file, contents.getFirst(), before),
                         clocks,
                         telemetry),
                 clocks);
     }
 
     /// All mistakes in a tokens file, one line each.
-    public static List<String> mistakes(Path file, Parser parser) {
+    public static List<String> mistakes(Path file) {
         try {
-            tokens(file, ReloadedFiles.read(file), parser, Optional.empty());
+            tokens(file, ReloadedFiles.read(file), Optional.empty());
             return List.of();
         } catch (MistakenFileException e) {
             return e.mistakes();
@@ -92,11 +84,11 @@ public final class TokenFile implements Tokens {
         return file.current().quotas();
     }
 
-    private static TokenSet tokens(Path file, byte[] content, Parser parser, Optional<TokenSet> before)
+    private static TokenSet tokens(Path file, byte[] content, Optional<TokenSet> before)
             throws MistakenFileException {
         TokenSet found;
         try {
-            found = parser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
+            found = TokensFileParser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException e) {
             throw new MistakenFileException(file + ": not UTF-8");
         }

@@ -23,22 +23,11 @@ public final class TokenSet {
     private record Entry(byte[] hash, Token token) {}
 
     /// @param tokens null if the file has no list of tokens, not even an empty one
-    /// @throws IllegalArgumentException two tokens have the same id or the same hash
     public TokenSet(@Nullable List<Token> tokens, Map<TenantId, Quota> quotas) {
         hasList = tokens != null;
         this.tokens = tokens == null ? List.of() : List.copyOf(tokens);
         this.quotas = Map.copyOf(quotas);
-        Map<String, String> idOfHash = new HashMap<>();
-        Map<String, String> ids = new HashMap<>();
         for (Token token : this.tokens) {
-            if (ids.put(token.id(), token.id()) != null) {
-                throw new IllegalArgumentException("two tokens have the id " + token.id());
-            }
-            String other = idOfHash.put(token.sha256(), token.id());
-            if (other != null) {
-                throw new IllegalArgumentException(
-                        "tokens " + other + " and " + token.id() + " have the same sha256");
-            }
             byte[] hash = HexFormat.of().parseHex(token.sha256());
             byTenant.computeIfAbsent(token.tenant().value(), tenant -> new ArrayList<>()).add(token);
             byPrefix.computeIfAbsent(prefix(hash), prefix -> new ArrayList<>()).add(new Entry(hash, token));

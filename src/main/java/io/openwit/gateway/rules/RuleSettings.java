@@ -7,11 +7,10 @@ import static io.openwit.base.keys.ValueType.choice;
 import static io.openwit.base.keys.ValueType.integer;
 import static io.openwit.base.keys.ValueType.list;
 import static io.openwit.base.keys.ValueType.size;
-import static io.openwit.gateway.rules.RuleTypes.ATTRIBUTE_KEY;
-import static io.openwit.gateway.rules.RuleTypes.NEW_KEY;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ValueType;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
 import io.openwit.wire.otlp.rules.TenantSchema;
 import java.time.Duration;
@@ -20,6 +19,12 @@ import java.util.List;
 /// The keys for the validation and normalisation of rows.
 public final class RuleSettings {
     public static final KeySection SECTION = new KeySection();
+
+    private static final ValueType<String> ATTRIBUTE_KEY = ValueType.ofText(
+            "a key, or the beginning of keys with one * at its end, such as internal.*", text -> text, text -> text)
+            .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
+    private static final ValueType<String> NEW_KEY =
+            ValueType.ofText("the new name of the key", text -> text, text -> text).where(text -> !text.isEmpty());
 
     public static final ConfigKey<Integer> MAX_ATTRIBUTES = SECTION.key(
             "validation.max_attributes", integer(1, 65_536), 1024,
@@ -43,7 +48,7 @@ public final class RuleSettings {
                     + " has no other time");
 
     public static final ConfigKey<List<TenantSchema>> SCHEMAS = SECTION.key(
-            "validation.schemas", RuleTypes.SCHEMAS, List.of(),
+            "validation.schemas", SchemaReader.TYPE, List.of(),
             "attributes that rows must have, such as [{tenant: acme, signal: logs, attributes: {http.status_code:"
                     + " int}, unknown: keep}]; the first entry that matches a row applies, and \"*\" matches all"
                     + " tenants; read again when the file changes");

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads the entries of `validation.schemas`, and notes each mistake with its line.
 public final class SchemaReader {
     public static final String ALL_TENANTS = "*";
+    static final ValueType<List<TenantSchema>> TYPE = new ValueType<>(
+            "a list of {tenant, signal, attributes, unknown}", SchemaReader::read, SchemaReader::show, false);
     private static final List<String> SCHEMA_FIELDS = List.of("tenant", "signal", "attributes", "unknown");
     private static final List<String> DECLARED_FIELDS = List.of("type", "required", "values");
 
@@ -73,15 +75,10 @@ public final class SchemaReader {
         if (tenant.isEmpty() || signal.isEmpty()) {
             return Optional.empty();
         }
-        try {
-            return Optional.of(new TenantSchema(
-                    tenant.get().equals(ALL_TENANTS) ? Optional.empty() : Optional.of(new TenantId(tenant.get())),
-                    Signal.ofLabel(signal.get()),
-                    new RowSchema(attributes, unknown)));
-        } catch (IllegalArgumentException e) {
-            form.wrong(item.line(), e.getMessage());
-            return Optional.empty();
-        }
+        return form.made(item.line(), () -> new TenantSchema(
+                tenant.filter(name -> !name.equals(ALL_TENANTS)).map(TenantId::new),
+                Signal.ofLabel(signal.get()),
+                new RowSchema(attributes, unknown)));
     }
 
     private Unknown unknown(@Nullable Field field) {

@@ -12,19 +12,16 @@ import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.rules.TokensFileParser;
 import io.openwit.gateway.FakeClocks;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Authentication.Known;
 import io.openwit.gateway.access.Authentication.Refused;
-import io.openwit.gateway.limits.Quota;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.EnumSet;
 import java.util.HexFormat;
@@ -102,20 +99,22 @@ class TokensTest {
         assertThat(tokens.watcher().step()).isFalse();
         assertThat(tokens.find("secret-2")).isEmpty();
         clocks.advance(CHECK);
-        assertThat(tokens.watcher().step()).as("somebody may still be writing").isFalse();
+        tokens.watcher().step();
+        assertThat(tokens.find("secret-2")).as("the writer may not have finished").isEmpty();
         clocks.advance(CHECK);
-        assertThat(tokens.watcher().step()).isTrue();
+        tokens.watcher().step();
 
         assertThat(tokens.find("secret-1")).isEmpty();
         assertThat(tokens.find("secret-2")).isPresent();
-        clocks.advance(CHECK);
-        assertThat(tokens.watcher().step()).isFalse();
+        Token read = tokens.find("secret-2").orElseThrow();
+        look(tokens);
+        assertThat(tokens.find("secret-2")).as("an unchanged file is not read again").containsSame(read);
     }
 
     @Test
     void aBrokenOrMissingFileLeavesTheOldTokensInForceWithAnAlarm() throws Exception {
         TokenFile tokens = open("web-1 secret-1 acme");
-        write("this is broken");
+        Files.writeString(file, "this is broken");
         look(tokens);
 
         assertThat(tokens.find("secret-1")).isPresent();
@@ -137,7 +136,7 @@ class TokensTest {
     @Test
     void theAuditFileTellsEachRefusedChangeOnce() throws Exception {
         TokenFile tokens = open("web-1 secret-1 acme");
-        write("this is broken");
+        Files.writeString(file, "this is broken");
         look(tokens);
         look(tokens);
         write();
@@ -146,7 +145,7 @@ class TokensTest {
 
         assertThat(telemetry.audit().take())
                 .satisfiesExactly(
-                        first -> assertThat(first).contains("file_refused", "not a token"),
+                        first -> assertThat(first).contains("file_refused", "a tokens file must be"),
                         second -> assertThat(second).contains("file_refused", "has no tokens"));
     }
 
@@ -165,7 +164,7 @@ class TokensTest {
     void onlyAnExplicitEmptyListRevokesTheLastToken() throws Exception {
         String sha256 = HexFormat.of().formatHex(Token.digest("secret-1"));
         Files.writeString(file, "tokens: [{id: web-1, sha256: \"" + sha256 + "\", tenant: acme}]");
-        TokenFile tokens = TokenFile.open(file, new TokensFileParser(), clocks, telemetry);
+        TokenFile tokens = TokenFile.open(file, clocks, telemetry);
         for (String unfinished : List.of("", "tokens:\n", "# tokens: []\n", "quotas: {}\n")) {
             Files.writeString(file, unfinished);
             look(tokens);
@@ -191,27 +190,21 @@ class TokensTest {
 
     @Test
     void aFileThatIsBrokenAtTheStartIsAnErrorThatNamesIt() throws Exception {
-        write("this is broken");
+        Files.writeString(file, "this is broken");
 
-        assertThatThrownBy(() -> TokenFile.open(file, TokensTest::parse, clocks, telemetry))
+        assertThatThrownBy(() -> TokenFile.open(file, clocks, telemetry))
                 .isInstanceOf(MistakenFileException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(":1: ");
-        assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), TokensTest::parse, clocks, telemetry))
+        assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), clocks, telemetry))
                 .isInstanceOf(MistakenFileException.class)
                 .hasMessageContaining("none");
     }
 
     @Test
     void twoTokensWithOneIdOrOneHashAreAMistake() {
-        Token one = new Token("a", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null);
-
-        assertThatThrownBy(() -> new TokenSet(List.of(
-                one, new Token("a", Token.sha256Of("other"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
-                .hasMessageContaining("the id a");
-        assertThatThrownBy(() -> new TokenSet(List.of(
-                one, new Token("b", Token.sha256Of("s"), ACME, Set.of(Signal.LOGS), null)), Map.of()))
-                .hasMessageContaining("a and b");
+        assertThatThrownBy(() -> open("a s acme", "a other acme")).hasMessageContaining("token a is already in line 2");
+        assertThatThrownBy(() -> open("a s acme", "b s acme")).hasMessageContaining("token b has the sha256 of line 2");
     }
 
     @Test
@@ -329,9 +322,8 @@ class TokensTest {
 
     @Test
     void aQuotaAloneGivesACertificateNoAccess() throws Exception {
-        Files.writeString(file, "");
-        Map<TenantId, Quota> quotas = Map.of(ACME, new Quota(1, 1, 1, 1));
-        TokenFile tokens = TokenFile.open(file, (_, _) -> new TokenSet(List.of(), quotas), clocks, telemetry);
+        Files.writeString(file, "tokens: []\nquotas: {acme: {connections: 1}}");
+        TokenFile tokens = TokenFile.open(file, clocks, telemetry);
         Authenticator authenticator = new Authenticator(tokens, AccessHeaders.DEFAULT);
 
         assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
@@ -396,29 +388,17 @@ class TokensTest {
 
     private TokenFile open(String... lines) throws IOException, MistakenFileException {
         write(lines);
-        return TokenFile.open(file, TokensTest::parse, clocks, telemetry);
+        return TokenFile.open(file, clocks, telemetry);
     }
 
+    /// @param lines of each token: its id, its clear text, its tenant, and perhaps its expiry
     private void write(String... lines) throws IOException {
-        Files.write(file, List.of(lines));
-    }
-
-    /// A file with one line per token: id, token in clear text, tenant and expiry. The server uses YAML instead.
-    private static TokenSet parse(Path file, String text) throws MistakenFileException {
-        List<Token> tokens = new ArrayList<>();
-        for (String line : text.lines().toList()) {
+        StringBuilder yaml = new StringBuilder("tokens:\n");
+        for (String line : lines) {
             String[] words = line.split(" ");
-            if (words[0].equals("this")) {
-                throw new MistakenFileException(file + ":1: not a token");
-            }
-            Instant expires = words.length > 3 ? Instant.parse(words[3]) : null;
-            tokens.add(new Token(
-                    words[0],
-                    Token.sha256Of(words[1]),
-                    new TenantId(words[2]),
-                    EnumSet.of(Signal.LOGS, Signal.TRACES),
-                    expires));
+            yaml.append("- {id: %s, sha256: %s, tenant: %s, signals: [logs, traces]%s}\n".formatted(
+                    words[0], Token.sha256Of(words[1]), words[2], words.length > 3 ? ", expires: " + words[3] : ""));
         }
-        return new TokenSet(tokens.isEmpty() ? null : tokens, Map.of());
+        Files.writeString(file, yaml);
     }
 }

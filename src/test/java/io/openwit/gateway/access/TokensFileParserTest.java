@@ -1,4 +1,4 @@
-package io.openwit.config.rules;
+package io.openwit.gateway.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.MistakenFileException;
-import io.openwit.gateway.access.Token;
-import io.openwit.gateway.access.TokenSet;
 import io.openwit.gateway.limits.Quota;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -21,11 +19,9 @@ class TokensFileParserTest {
 
     private static final Path FILE = Path.of("tokens.yaml");
 
-    private final TokensFileParser parser = new TokensFileParser();
-
     @Test
     void aTokenHasTenantSignalsAndAnEnd() throws MistakenFileException {
-        TokenSet tokens = parser.parse(FILE, """
+        TokenSet tokens = TokensFileParser.parse(FILE, """
                 tokens:
                   - {id: web-1, sha256: %s, tenant: acme, signals: [logs, traces], expires: 2027-01-01T00:00:00Z}
                   - id: all
@@ -52,8 +48,8 @@ class TokensFileParserTest {
 
     @Test
     void anEmptyFileKnowsNobody() throws MistakenFileException {
-        assertThat(parser.parse(FILE, "# nobody yet\n").tokens()).isEmpty();
-        assertThat(parser.parse(FILE, "tokens:\n").tokens()).isEmpty();
+        assertThat(TokensFileParser.parse(FILE, "# nobody yet\n").tokens()).isEmpty();
+        assertThat(TokensFileParser.parse(FILE, "tokens:\n").tokens()).isEmpty();
     }
 
     @ParameterizedTest
@@ -78,7 +74,7 @@ class TokensFileParserTest {
                 "'tokens: ['|tokens.yaml:",
             })
     void aMistakeIsNamedWithItsLine(String yaml, String expected) {
-        assertThatThrownBy(() -> parser.parse(FILE, yaml.replace("H", HASH).replace("O", OTHER)))
+        assertThatThrownBy(() -> TokensFileParser.parse(FILE, yaml.replace("H", HASH).replace("O", OTHER)))
                 .isInstanceOf(MistakenFileException.class)
                 .hasMessageStartingWith(expected)
                 .hasMessageNotContaining(HASH);
@@ -94,7 +90,7 @@ class TokensFileParserTest {
                   acme: {rows: 1}
                 """.formatted(HASH);
 
-        assertThatThrownBy(() -> parser.parse(FILE, yaml))
+        assertThatThrownBy(() -> TokensFileParser.parse(FILE, yaml))
                 .isInstanceOfSatisfying(MistakenFileException.class, e -> assertThat(e.mistakes())
                         .hasSize(4)
                         .anyMatch(mistake -> mistake.startsWith("tokens.yaml:2: no such signal: log"))

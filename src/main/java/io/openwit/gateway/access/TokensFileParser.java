@@ -1,20 +1,18 @@
-package io.openwit.config.rules;
+package io.openwit.gateway.access;
 
+import io.openwit.base.keys.ValueType;
 import io.openwit.base.keys.YamlForm;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Empty;
 import io.openwit.base.keys.YamlValue.Field;
+import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.MistakenFileException;
-import io.openwit.gateway.access.Token;
-import io.openwit.gateway.access.TokenFile;
-import io.openwit.gateway.access.TokenSet;
 import io.openwit.gateway.limits.Quota;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,22 +23,34 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a tokens file. Its section `tokens` is a list of `{id, sha256, tenant, signals, expires}`. Its section
-/// `quotas` has the quotas of each tenant, which [QuotasParser] reads. Thread-safe.
+/// `quotas` has the quotas of each tenant. A quota that is missing is unlimited.
 ///
 /// A token without `signals` may send all signals, and one without `expires` is valid for ever. No message contains a
 /// hash.
-public final class TokensFileParser implements TokenFile.Parser {
+public final class TokensFileParser {
     private static final List<String> SECTIONS = List.of("tokens", "quotas");
     private static final List<String> TOKEN_FIELDS = List.of("id", "sha256", "tenant", "signals", "expires");
+    private static final List<String> QUOTA_FIELDS =
+            List.of("bytes_per_second", "rows_per_second", "burst_seconds", "connections");
 
-    @Override
-    public TokenSet parse(Path file, String text) throws MistakenFileException {
+    private static final ValueType<Instant> TIME =
+            ValueType.ofText("a time, such as 2027-01-01T00:00:00Z", Instant::parse, String::valueOf);
+    private static final ValueType<Double> BURST = ValueType.ofText(
+            "more than 0 and at most " + (int) Quota.MAX_BURST_SECONDS + ", such as 2",
+            Double::parseDouble, String::valueOf)
+            .where(seconds -> seconds > 0 && seconds <= Quota.MAX_BURST_SECONDS);
+
+    private TokensFileParser() {}
+
+    /// @param file for messages
+    /// @throws MistakenFileException the text is invalid; the exception has all mistakes
+    public static TokenSet parse(Path file, String text) throws MistakenFileException {
         YamlForm form = new YamlForm(file);
         YamlValue document = form.document(text);
         Map<String, Field> sections =
                 document instanceof Empty ? Map.of() : form.fields(document, "a tokens file", SECTIONS);
         Field quotas = sections.get("quotas");
-        Map<TenantId, Quota> quotasOfTenants = quotas == null ? Map.of() : QuotasParser.parse(form, quotas.value());
+        Map<TenantId, Quota> quotasOfTenants = quotas == null ? Map.of() : quotas(form, quotas.value());
         Field tokens = sections.get("tokens");
         List<Token> found = tokens == null || tokens.value() instanceof Empty ? null : tokens(form, tokens.value());
         form.failIfMistaken();
@@ -75,7 +85,7 @@ public final class TokensFileParser implements TokenFile.Parser {
         Optional<String> sha256 = form.text(fields, "sha256", "a token", item.line());
         Optional<String> tenant = form.text(fields, "tenant", "a token", item.line());
         Set<Signal> signals = signals(form, fields.get("signals"));
-        Instant expires = expires(form, fields.get("expires"));
+        Instant expires = form.value(fields, "expires", TIME).orElse(null);
         if (id.isEmpty() || sha256.isEmpty() || tenant.isEmpty()) {
             return Optional.empty();
         }
@@ -103,15 +113,29 @@ public final class TokensFileParser implements TokenFile.Parser {
         return signals;
     }
 
-    private static @Nullable Instant expires(YamlForm form, @Nullable Field field) {
-        if (field == null) {
-            return null;
+    private static Map<TenantId, Quota> quotas(YamlForm form, YamlValue section) {
+        if (section instanceof Empty) {
+            return Map.of();
         }
-        try {
-            return Instant.parse(field.value() instanceof Text(String text, _) ? text : "");
-        } catch (DateTimeParseException e) {
-            form.wrong(field.line(), "expires must be a time, such as 2027-01-01T00:00:00Z");
-            return null;
+        if (!(section instanceof Fields(Map<String, Field> tenants, _))) {
+            form.wrong(section.line(), "quotas must be a section with one tenant per line");
+            return Map.of();
         }
+        Map<TenantId, Quota> quotas = new HashMap<>();
+        tenants.forEach((tenant, field) -> {
+            Map<String, Field> fields = form.fields(field.value(), "a quota", QUOTA_FIELDS);
+            Quota quota = new Quota(
+                    form.value(fields, "bytes_per_second", amount("50MiB")).orElse(Quota.UNLIMITED),
+                    form.value(fields, "rows_per_second", amount("500000")).orElse(Quota.UNLIMITED),
+                    form.value(fields, "burst_seconds", BURST).orElse(Quota.DEFAULT_BURST_SECONDS),
+                    form.value(fields, "connections", amount("100")).orElse(Quota.UNLIMITED));
+            form.made(field.line(), () -> new TenantId(tenant)).ifPresent(id -> quotas.put(id, quota));
+        });
+        return quotas;
+    }
+
+    private static ValueType<Long> amount(String example) {
+        return ValueType.ofText("a number of 1 or more, such as " + example, ValueType::bytes, String::valueOf)
+                .where(amount -> amount > 0);
     }
 }
