@@ -3,10 +3,7 @@ package io.openwit.base.postgres;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32;
@@ -49,10 +46,10 @@ final class Migrations {
             return;
         }
         // Two nodes may start at the same time. The second one sees the work of the first when it has the lock.
-        execute("select pg_advisory_xact_lock(hashtext('" + HISTORY + "'))");
+        Sql.execute(connection, "select pg_advisory_xact_lock(hashtext('" + HISTORY + "'))");
         Optional<String> createSchema = rights.schemaToCreate();
         if (createSchema.isPresent()) {
-            execute(createSchema.get());
+            Sql.execute(connection, createSchema.get());
         }
         int version = version();
         if (version < SCRIPTS.size()) {
@@ -61,7 +58,7 @@ final class Migrations {
         }
         if (!exists("openwit_drains")) {
             rights.require(Rights.Use.NEW_TABLES);
-            execute(MetadataDatabase.script("/db/control.sql"));
+            Sql.execute(connection, MetadataDatabase.script("/db/control.sql"));
         }
     }
 
@@ -71,23 +68,19 @@ final class Migrations {
             return 0;
         }
         rights.require(Rights.Use.ROWS);
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(
-                        "select max(split_part(version, '.', 1)::int) from " + HISTORY + " where success")) {
-            row.next();
-            int version = row.getInt(1);
-            if (version > SCRIPTS.size()) {
-                throw new MetastoreConfigException("Postgres at " + shown + " holds tables of version " + version
-                        + ", made by a newer OpenWit: start that version or a later one");
-            }
-            return version;
+        String highest = "select max(split_part(version, '.', 1)::int) from " + HISTORY + " where success";
+        int version = Sql.of(connection, highest).one(row -> row.getInt(1));
+        if (version > SCRIPTS.size()) {
+            throw new MetastoreConfigException("Postgres at " + shown + " holds tables of version " + version
+                    + ", made by a newer OpenWit: start that version or a later one");
         }
+        return version;
     }
 
     private void migrateFrom(int version) throws SQLException {
-        execute("set local statement_timeout = '" + SCRIPT_SECONDS + "s'");
+        Sql.execute(connection, "set local statement_timeout = '" + SCRIPT_SECONDS + "s'");
         connection.setNetworkTimeout(Runnable::run, SCRIPT_SECONDS * 1_000);
-        execute("create table if not exists " + HISTORY + """
+        Sql.execute(connection, "create table if not exists " + HISTORY + """
                 (
                    installed_rank integer       not null constraint openwit_schema_history_pk primary key,
                    version        varchar(50),
@@ -102,7 +95,7 @@ final class Migrations {
         for (int next = version + 1; next <= SCRIPTS.size(); next++) {
             String name = SCRIPTS.get(next - 1);
             String script = MetadataDatabase.script("/db/migration/" + name);
-            execute(script);
+            Sql.execute(connection, script);
             record(next, name, script);
         }
     }
@@ -110,32 +103,16 @@ final class Migrations {
     private void record(int version, String name, String script) throws SQLException {
         CRC32 checksum = new CRC32();
         script.lines().forEach(line -> checksum.update(line.getBytes(UTF_8)));
-        try (PreparedStatement insert = connection.prepareStatement("insert into " + HISTORY
+        String description = name.replaceAll("^V[0-9]+__|\\.sql$", "").replace('_', ' ');
+        Sql.of(connection, "insert into " + HISTORY
                 + " select coalesce(max(installed_rank), 0) + 1, ?, ?, 'SQL', ?, ?, current_user, now(), 0, true from "
-                + HISTORY)) {
-            insert.setString(1, String.valueOf(version));
-            insert.setString(2, name.replaceAll("^V[0-9]+__|\\.sql$", "").replace('_', ' '));
-            insert.setString(3, name);
-            insert.setInt(4, (int) checksum.getValue());
-            insert.executeUpdate();
-        }
+                + HISTORY, String.valueOf(version), description, name, (int) checksum.getValue()).update();
     }
 
     /// Reads the catalogue with a query, because `to_regclass` may answer from a cache that predates the lock.
     private boolean exists(String table) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("""
+        return Sql.of(connection, """
                 select from pg_class join pg_namespace on pg_namespace.oid = relnamespace
-                where nspname = current_schema() and relname = ?""")) {
-            select.setString(1, table);
-            try (ResultSet rows = select.executeQuery()) {
-                return rows.next();
-            }
-        }
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
+                where nspname = current_schema() and relname = ?""", table).hasRows();
     }
 }

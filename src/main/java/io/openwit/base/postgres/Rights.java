@@ -172,10 +172,6 @@ public final class Rights {
     }
 
     private String text(String expression) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("select " + expression)) {
-            row.next();
-            return row.getString(1);
-        }
+        return Sql.of(connection, "select " + expression).one(row -> row.getString(1));
     }
 }

@@ -8,7 +8,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Pace;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
@@ -100,7 +99,6 @@ public final class Archive implements Stepper, AutoCloseable {
     private final GapPolicy gapPolicy;
     private final UniqueRows uniqueRows = new UniqueRows();
 
-    private final Wakeup pause = new Wakeup();
     private final Pace pace;
     /// Batches that are written but not yet forced.
     private final List<Arrived> uncommittedBatches = new ArrayList<>();
@@ -320,10 +318,10 @@ public final class Archive implements Stepper, AutoCloseable {
         if (stall.pauseNanos(now) > 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
             // During this pause no batches are read; only the lag is checked.
-            pause.await(Math.min(Math.min(maxNanos, LOOK_NANOS), stall.pauseNanos(now)));
+            Stepper.super.awaitWork(Math.min(Math.min(maxNanos, LOOK_NANOS), stall.pauseNanos(now)));
         } else if (stall.isFull()) {
             telemetry.loopTimes().enter(State.BLOCKED);
-            pause.await(Math.min(wait, LOOK_NANOS));
+            Stepper.super.awaitWork(Math.min(wait, LOOK_NANOS));
         } else if (!pace.rest(now, wait)) {
             follower.awaitMore(wait);
         }

@@ -3,19 +3,15 @@ package io.openwit.follower.metastore;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.Sql;
 import io.openwit.follower.metastore.ArchiveFileRow.Place;
 import java.io.IOException;
-import java.sql.Array;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Types;
 import java.time.LocalDate;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// The Postgres tables that list the contents of a node's archive. Thread-safe.
 public final class ArchiveTables {
@@ -62,11 +58,12 @@ public final class ArchiveTables {
     /// @throws IOException Postgres cannot be reached, or failed
     public void write(Change change) throws IOException {
         change(connection -> {
+            String delete = "delete from openwit_archive_files where node = ?";
             if (change.anew()) {
-                deleteDay(connection, change.day());
+                Sql.of(connection, delete + " and day = ?", node.value(), change.day()).update();
             }
-            deleteFiles(connection, change.gone());
-            upsertFiles(connection, change);
+            Sql.batch(connection, delete + " and file = ?", change.gone(), file -> List.of(node.value(), file));
+            Sql.batch(connection, UPSERT, change.files(), row -> columns(change.day(), row));
         });
     }
 
@@ -77,52 +74,16 @@ public final class ArchiveTables {
         });
     }
 
-    private void deleteDay(Connection connection, LocalDate day) throws SQLException {
-        try (PreparedStatement delete =
-                connection.prepareStatement("delete from openwit_archive_files where node = ? and day = ?")) {
-            delete.setString(1, node.value());
-            delete.setObject(2, day);
-            delete.executeUpdate();
-        }
-    }
-
-    private void deleteFiles(Connection connection, Collection<String> files) throws SQLException {
-        try (PreparedStatement delete =
-                connection.prepareStatement("delete from openwit_archive_files where node = ? and file = ?")) {
-            for (String file : files) {
-                delete.setString(1, node.value());
-                delete.setString(2, file);
-                delete.addBatch();
-            }
-            delete.executeBatch();
-        }
-    }
-
-    private void upsertFiles(Connection connection, Change change) throws SQLException {
-        try (PreparedStatement upsert = connection.prepareStatement(UPSERT)) {
-            for (ArchiveFileRow row : change.files()) {
-                upsert.setString(1, node.value());
-                upsert.setString(2, row.file());
-                upsert.setObject(3, change.day());
-                upsert.setString(4, row.tenant().value());
-                upsert.setString(5, row.signal().label());
-                upsert.setBoolean(6, row.ended());
-                upsert.setLong(7, row.batches());
-                upsert.setLong(8, row.rows());
-                upsert.setLong(9, row.bytes());
-                upsert.setObject(10, row.minTimeNanos() == Long.MAX_VALUE ? null : row.minTimeNanos(), Types.BIGINT);
-                upsert.setObject(11, row.maxTimeNanos() == Long.MIN_VALUE ? null : row.maxTimeNanos(), Types.BIGINT);
-                setPlace(upsert, 12, row.first());
-                setPlace(upsert, 13, row.last());
-                upsert.addBatch();
-            }
-            upsert.executeBatch();
-        }
-    }
-
-    private static void setPlace(PreparedStatement upsert, int index, @Nullable Place place) throws SQLException {
-        upsert.setString(index, place == null ? null : place.id().toString());
-        upsert.setObject(index + 2, place == null ? null : place.position(), Types.BIGINT);
+    private List<?> columns(LocalDate day, ArchiveFileRow row) {
+        Place first = row.first();
+        Place last = row.last();
+        return Arrays.asList(
+                node.value(), row.file(), day, row.tenant().value(), row.signal().label(), row.ended(), row.batches(),
+                row.rows(), row.bytes(),
+                row.minTimeNanos() == Long.MAX_VALUE ? null : row.minTimeNanos(),
+                row.maxTimeNanos() == Long.MIN_VALUE ? null : row.maxTimeNanos(),
+                first == null ? null : first.id().toString(), last == null ? null : last.id().toString(),
+                first == null ? null : first.position(), last == null ? null : last.position());
     }
 
     /// Replaces the list of gaps: the parts of the WAL that the node's archive left out.
@@ -131,21 +92,11 @@ public final class ArchiveTables {
     /// @throws IOException Postgres cannot be reached, or failed
     public void writeGaps(Map<Long, Long> gaps) throws IOException {
         change(connection -> {
-            try (PreparedStatement delete =
-                    connection.prepareStatement("delete from openwit_archive_gaps where node = ?")) {
-                delete.setString(1, node.value());
-                delete.executeUpdate();
-            }
-            try (PreparedStatement insert = connection.prepareStatement(
-                    "insert into openwit_archive_gaps (node, first_position, end_position) values (?, ?, ?)")) {
-                for (Map.Entry<Long, Long> gap : gaps.entrySet()) {
-                    insert.setString(1, node.value());
-                    insert.setLong(2, gap.getKey());
-                    insert.setLong(3, gap.getValue());
-                    insert.addBatch();
-                }
-                insert.executeBatch();
-            }
+            Sql.of(connection, "delete from openwit_archive_gaps where node = ?", node.value()).update();
+            Sql.batch(
+                    connection,
+                    "insert into openwit_archive_gaps (node, first_position, end_position) values (?, ?, ?)",
+                    gaps.entrySet(), gap -> List.of(node.value(), gap.getKey(), gap.getValue()));
         });
     }
 
@@ -153,53 +104,27 @@ public final class ArchiveTables {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public void keepDays(Collection<LocalDate> days) throws IOException {
-        change(connection -> {
-            Array kept = connection.createArrayOf("date", days.toArray());
-            try (PreparedStatement delete = connection.prepareStatement(
-                    "delete from openwit_archive_files where node = ? and day <> all (?)")) {
-                delete.setString(1, node.value());
-                delete.setArray(2, kept);
-                delete.executeUpdate();
-            }
-        });
+        change(connection -> Sql.of(connection, "delete from openwit_archive_files where node = ? and day <> all (?)",
+                node.value(), connection.createArrayOf("date", days.toArray())).update());
     }
 
     /// @return empty if Postgres knows no file of the node's archive
     /// @throws IOException Postgres cannot be reached, or failed
     public Optional<ArchiveExtent> extent() throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("""
-                    select count(distinct day), min(day), max(day), sum(rows)::bigint, sum(bytes)::bigint
-                    from openwit_archive_files where node = ? having count(*) > 0""")) {
-                select.setString(1, node.value());
-                try (ResultSet row = select.executeQuery()) {
-                    if (!row.next()) {
-                        return Optional.empty();
-                    }
-                    return Optional.of(new ArchiveExtent(
-                            row.getLong(1),
-                            row.getObject(2, LocalDate.class),
-                            row.getObject(3, LocalDate.class),
-                            row.getLong(4),
-                            row.getLong(5)));
-                }
-            }
-        });
+        return database.ask(connection -> Sql.of(connection, """
+                select count(distinct day), min(day), max(day), sum(rows)::bigint, sum(bytes)::bigint
+                from openwit_archive_files where node = ? having count(*) > 0""", node.value())
+                .first(row -> new ArchiveExtent(
+                        row.getLong(1), row.getObject(2, LocalDate.class), row.getObject(3, LocalDate.class),
+                        row.getLong(4), row.getLong(5))));
     }
 
     /// Counts all files of the node's archive and their rows.
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public Total total() throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "select count(*), coalesce(sum(rows), 0)::bigint from openwit_archive_files where node = ?")) {
-                select.setString(1, node.value());
-                try (ResultSet row = select.executeQuery()) {
-                    row.next();
-                    return new Total(row.getLong(1), row.getLong(2));
-                }
-            }
-        });
+        return database.ask(connection -> Sql.of(connection, """
+                select count(*), coalesce(sum(rows), 0)::bigint from openwit_archive_files
+                where node = ?""", node.value()).one(row -> new Total(row.getLong(1), row.getLong(2))));
     }
 }

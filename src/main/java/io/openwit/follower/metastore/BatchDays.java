@@ -1,10 +1,8 @@
 package io.openwit.follower.metastore;
 
+import io.openwit.base.postgres.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.LocalDate;
 import java.util.Collection;
 import java.util.Map;
@@ -46,7 +44,7 @@ record BatchDays(int kept, long maxBytes) {
         for (LocalDate day : days) {
             if (!exists(connection, day)) {
                 // Two nodes may want the day at once.
-                execute(connection, "select pg_advisory_xact_lock(hashtext('openwit_batches'))");
+                Sql.execute(connection, "select pg_advisory_xact_lock(hashtext('openwit_batches'))");
                 if (!exists(connection, day)) {
                     attach(connection, day);
                 }
@@ -56,8 +54,8 @@ record BatchDays(int kept, long maxBytes) {
 
     /// Unlike `create table … partition of`, `attach partition` needs no exclusive lock on the table of batches.
     private static void attach(Connection connection, LocalDate day) throws SQLException {
-        execute(connection, "create table " + name(day) + " (like openwit_batches including constraints)");
-        execute(connection, "alter table openwit_batches attach partition " + name(day) + " for values from ('" + day
+        Sql.execute(connection, "create table " + name(day) + " (like openwit_batches including constraints)");
+        Sql.execute(connection, "alter table openwit_batches attach partition " + name(day) + " for values from ('" + day
                 + " 00:00+00') to ('" + day.plusDays(1) + " 00:00+00')");
     }
 
@@ -94,18 +92,14 @@ record BatchDays(int kept, long maxBytes) {
 
     private static TreeMap<LocalDate, Long> sizes(Connection connection) throws SQLException {
         TreeMap<LocalDate, Long> sizes = new TreeMap<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery("select day, bytes from openwit_days()")) {
-            while (rows.next()) {
-                sizes.put(rows.getObject(1, LocalDate.class), rows.getLong(2));
-            }
-        }
+        Sql.of(connection, "select day, bytes from openwit_days()")
+                .forEach(row -> sizes.put(row.getObject(1, LocalDate.class), row.getLong(2)));
         return sizes;
     }
 
     /// @return false if the table is in use
     private static boolean drop(Connection connection, LocalDate day) throws SQLException {
-        execute(connection, DROP.replace("PARTITION", name(day)));
+        Sql.execute(connection, DROP.replace("PARTITION", name(day)));
         if (exists(connection, day)) {
             LOG.log(Level.INFO, "batches stay in Postgres while their table is in use, as by pg_dump: day={0}", day);
             return false;
@@ -115,23 +109,12 @@ record BatchDays(int kept, long maxBytes) {
 
     /// Reads the catalogue with a query, because `to_regclass` may answer from a cache that predates a lock.
     private static boolean exists(Connection connection, LocalDate day) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("""
+        return Sql.of(connection, """
                 select from pg_inherits join pg_class on pg_class.oid = inhrelid
-                where inhparent = 'openwit_batches'::regclass and relname = ?""")) {
-            select.setString(1, name(day));
-            try (ResultSet rows = select.executeQuery()) {
-                return rows.next();
-            }
-        }
+                where inhparent = 'openwit_batches'::regclass and relname = ?""", name(day)).hasRows();
     }
 
     private static String name(LocalDate day) {
         return "openwit_batches_" + day.toString().replace('-', '_');
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 }

@@ -4,6 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.Sql;
 import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.metastore.BatchInfo.AtOutput;
 import io.openwit.follower.metastore.BatchInfo.Failure;
@@ -16,7 +17,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -98,9 +98,9 @@ public final class BatchFinder {
     private static final String SEARCH = """
             select * from (
                 select b.*, %s as state from openwit_batches b
-                where (? is null or b.tenant = ?) and b.arrival >= ? and b.arrival < ?
+                where (?::text is null or b.tenant = ?) and b.arrival >= ? and b.arrival < ?
                 and (not ? or b.id = any (array(select id from openwit_batch_failures)))) found
-            where ? is null or state = ?
+            where ?::text is null or state = ?
             order by arrival desc, id desc limit ?"""
             .formatted(STATE);
 
@@ -114,35 +114,20 @@ public final class BatchFinder {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public Optional<BatchInfo> find(BatchId id) throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(FIND)) {
-                select.setString(1, id.toString());
-                try (ResultSet row = select.executeQuery()) {
-                    return row.next() ? Optional.of(info(id, row, outputs(connection, id))) : Optional.empty();
-                }
-            }
-        });
+        return database.ask(connection -> Sql.of(connection, FIND, id.toString())
+                .first(row -> info(id, row, outputs(connection, id))));
     }
 
     private static List<AtOutput> outputs(Connection connection, BatchId id) throws SQLException {
-        List<AtOutput> outputs = new ArrayList<>();
         if (!OutputRanges.isReadable(connection)) {
-            return outputs;
+            return List.of();
         }
-        try (PreparedStatement select = connection.prepareStatement(OUTPUTS)) {
-            select.setString(1, id.toString());
-            try (ResultSet row = select.executeQuery()) {
-                while (row.next()) {
-                    OutputState state = OutputState.valueOf(row.getString("state"));
-                    outputs.add(new AtOutput(row.getString("output"), state, failure(row)));
-                }
-            }
-        }
-        return outputs;
+        return Sql.of(connection, OUTPUTS, id.toString()).list(row -> new AtOutput(
+                row.getString("output"), OutputState.valueOf(row.getString("state")), failure(row)));
     }
 
     private static BatchInfo info(BatchId id, ResultSet row, List<AtOutput> outputs) throws SQLException {
-        Instant arrival = row.getObject("arrival", OffsetDateTime.class).toInstant();
+        Instant arrival = Sql.instant(row, "arrival");
         Map<State, Instant> times = new EnumMap<>(State.class);
         times.put(State.WAL_WRITTEN, arrival);
         time(row, "handed_off_at").ifPresent(at -> times.put(State.HANDED_OFF, at));
@@ -196,15 +181,10 @@ public final class BatchFinder {
                 // A threshold of 0 makes Postgres plan each search for its own values. A generic plan reads the whole
                 // table.
                 select.unwrap(PGStatement.class).setPrepareThreshold(0);
-                select.setString(1, tenant);
-                select.setString(2, tenant);
-                select.setObject(3, search.from().orElse(Instant.EPOCH).atOffset(ZoneOffset.UTC));
-                select.setObject(4, search.to().orElse(FAR_AWAY).atOffset(ZoneOffset.UTC));
                 // Failed batches are few, so the query finds them by their ids.
-                select.setBoolean(5, State.FAILED.name().equals(state));
-                select.setString(6, state);
-                select.setString(7, state);
-                select.setInt(8, search.limit());
+                boolean isByIds = State.FAILED.name().equals(state);
+                Sql.bind(select, tenant, tenant, search.from().orElse(Instant.EPOCH), search.to().orElse(FAR_AWAY),
+                        isByIds, state, state, search.limit());
                 List<BatchSearch.Found> found = new ArrayList<>();
                 try (ResultSet row = select.executeQuery()) {
                     while (row.next()) {
@@ -214,7 +194,7 @@ public final class BatchFinder {
                                 Signal.ofLabel(row.getString("signal")),
                                 row.getInt("rows"),
                                 row.getInt("duplicates"),
-                                row.getObject("arrival", OffsetDateTime.class).toInstant(),
+                                Sql.instant(row, "arrival"),
                                 State.valueOf(row.getString("state"))));
                     }
                 }

@@ -1,9 +1,8 @@
 package io.openwit.follower.metastore;
 
+import io.openwit.base.postgres.Sql;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -30,7 +29,7 @@ final class BatchInsert {
         days.make(connection, daysOf(fresh));
         // Each parameter is the array of a whole column. So the statement is the same for any number of batches, and
         // Postgres plans it once.
-        try (PreparedStatement insert = connection.prepareStatement("""
+        Sql.of(connection, """
                 insert into openwit_batches (node, log_epoch, id, incarnation, epoch, sequence, tenant, signal,
                 follower, segment, segment_offset, position, end_position, rows, duplicates, bytes, min_time, max_time,
                 sources, arrival)
@@ -40,30 +39,27 @@ final class BatchInsert {
                 from unnest(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) batch (id, incarnation, epoch,
                 sequence, tenant, signal, follower, segment, segment_offset, position, end_position, rows, duplicates,
                 bytes, min_time, max_time, sources, arrival)
-                on conflict do nothing""")) {
-            Columns columns = new Columns(connection, insert, fresh);
-            insert.setString(1, log.node().value());
-            insert.setLong(2, log.logEpoch());
-            columns.texts(3, batch -> batch.id().toString());
-            columns.texts(4, batch -> HexFormat.of().toHexDigits(batch.id().incarnation()));
-            columns.numbers(5, batch -> batch.id().epoch());
-            columns.numbers(6, batch -> batch.id().sequence());
-            columns.texts(7, batch -> batch.tenant().value());
-            columns.texts(8, batch -> batch.signal().label());
-            columns.texts(9, BatchRow::follower);
-            columns.numbers(10, BatchRow::segment);
-            columns.numbers(11, BatchRow::segmentOffset);
-            columns.numbers(12, BatchRow::position);
-            columns.numbers(13, BatchRow::endPosition);
-            columns.numbers(14, batch -> (long) batch.rows());
-            columns.numbers(15, batch -> (long) batch.duplicates());
-            columns.numbers(16, BatchRow::sourceBytes);
-            columns.numbers(17, batch -> batch.minTimeNanos() == Long.MAX_VALUE ? null : batch.minTimeNanos());
-            columns.numbers(18, batch -> batch.maxTimeNanos() == Long.MIN_VALUE ? null : batch.maxTimeNanos());
-            columns.texts(19, BatchRow::sourcesJson);
-            columns.numbers(20, batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_MICRO));
-            insert.executeUpdate();
-        }
+                on conflict do nothing""",
+                log.node().value(),
+                log.logEpoch(),
+                texts(fresh, batch -> batch.id().toString()),
+                texts(fresh, batch -> HexFormat.of().toHexDigits(batch.id().incarnation())),
+                numbers(fresh, batch -> batch.id().epoch()),
+                numbers(fresh, batch -> batch.id().sequence()),
+                texts(fresh, batch -> batch.tenant().value()),
+                texts(fresh, batch -> batch.signal().label()),
+                texts(fresh, BatchRow::follower),
+                numbers(fresh, BatchRow::segment),
+                numbers(fresh, BatchRow::segmentOffset),
+                numbers(fresh, BatchRow::position),
+                numbers(fresh, BatchRow::endPosition),
+                numbers(fresh, batch -> (long) batch.rows()),
+                numbers(fresh, batch -> (long) batch.duplicates()),
+                numbers(fresh, BatchRow::sourceBytes),
+                numbers(fresh, batch -> batch.minTimeNanos() == Long.MAX_VALUE ? null : batch.minTimeNanos()),
+                numbers(fresh, batch -> batch.maxTimeNanos() == Long.MIN_VALUE ? null : batch.maxTimeNanos()),
+                texts(fresh, BatchRow::sourcesJson),
+                numbers(fresh, batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_MICRO))).update();
     }
 
     private static List<LocalDate> daysOf(List<BatchRow> batches) {
@@ -74,25 +70,14 @@ final class BatchInsert {
                 .toList();
     }
 
-    /// Sets the parameters of the insert, one column of the batches at a time. The driver sends an array of `String` or
-    /// `Long` in binary form, and an array of `Object` as text that Postgres has to parse.
-    private record Columns(Connection connection, PreparedStatement insert, List<BatchRow> batches) {
-        void texts(int index, Function<BatchRow, String> value) throws SQLException {
-            String[] column = new String[batches.size()];
-            for (int i = 0; i < column.length; i++) {
-                column[i] = value.apply(batches.get(i));
-            }
-            insert.setArray(index, connection.createArrayOf("text", column));
-        }
+    /// The driver sends an array of `String` or `Long` in binary form, and an array of `Object` as text that Postgres
+    /// has to parse.
+    private static String[] texts(List<BatchRow> batches, Function<BatchRow, String> value) {
+        return batches.stream().map(value).toArray(String[]::new);
+    }
 
-        void numbers(int index, Function<BatchRow, @Nullable Long> value) throws SQLException {
-            @Nullable
-            Long[] column = new Long[batches.size()];
-            for (int i = 0; i < column.length; i++) {
-                column[i] = value.apply(batches.get(i));
-            }
-            insert.setArray(index, connection.createArrayOf("int8", column));
-        }
+    private static @Nullable Long[] numbers(List<BatchRow> batches, Function<BatchRow, @Nullable Long> value) {
+        return batches.stream().map(value).toArray(Long[]::new);
     }
 
     /// Removes copies of batches that Postgres has already.
@@ -109,15 +94,8 @@ final class BatchInsert {
             return batches;
         }
         Set<String> known = new HashSet<>();
-        try (PreparedStatement select =
-                connection.prepareStatement("select id from openwit_batches where id = any (?)")) {
-            select.setArray(1, connection.createArrayOf("text", copies));
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    known.add(rows.getString(1));
-                }
-            }
-        }
+        Sql.of(connection, "select id from openwit_batches where id = any (?)",
+                connection.createArrayOf("text", copies)).forEach(row -> known.add(row.getString(1)));
         List<BatchRow> fresh = new ArrayList<>(batches);
         fresh.removeIf(batch -> batch.copy() && !known.add(batch.id().toString()));
         return fresh;

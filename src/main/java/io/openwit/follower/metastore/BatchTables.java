@@ -1,17 +1,17 @@
 package io.openwit.follower.metastore;
 
+import static io.openwit.base.postgres.MetadataDatabase.time;
+
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.postgres.Sql;
 import io.openwit.base.postgres.StaleNodeException;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.LocalDate;
 import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
@@ -68,38 +69,26 @@ public final class BatchTables implements MetadataTables {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public OptionalLong lastEpoch(NodeId node) throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement select =
-                    connection.prepareStatement("select max(epoch) from openwit_nodes where node = ?")) {
-                select.setString(1, node.value());
-                try (ResultSet rows = select.executeQuery()) {
-                    rows.next();
-                    long epoch = rows.getLong(1);
-                    return rows.wasNull() ? OptionalLong.empty() : OptionalLong.of(epoch);
-                }
-            }
-        });
+        return database.ask(connection -> Sql
+                .of(connection, "select max(epoch) from openwit_nodes where node = ?", node.value())
+                .value(Long.class).map(OptionalLong::of).orElse(OptionalLong.empty()));
     }
 
     @Override
     public Known recordStart(NodeStart start, List<String> followed, long atNanos) throws IOException {
         return database.changeAndAsk(connection -> {
             Known known = record(connection, start);
-            try (PreparedStatement insert = connection.prepareStatement("""
+            int inserted = Sql.of(connection, """
                     insert into openwit_nodes as known (node, epoch, incarnation, log_epoch, started_at)
                     values (?, ?, ?, ?, ?)
                     on conflict (node, epoch) do update set log_epoch = excluded.log_epoch
-                    where known.incarnation = excluded.incarnation""")) {
-                insert.setString(1, start.node().value());
-                insert.setLong(2, start.epoch());
-                insert.setString(3, String.format("%08x", start.incarnation()));
-                insert.setLong(4, known.logEpoch());
-                insert.setObject(5, time(atNanos));
-                if (insert.executeUpdate() == 0) {
-                    throw new StaleNodeException("node " + start.node() + " was started twice at the same time, with"
-                            + " epoch " + start.epoch() + ", and only one start may write to Postgres; stop one of the"
-                            + " two processes");
-                }
+                    where known.incarnation = excluded.incarnation""",
+                    start.node().value(), start.epoch(), String.format("%08x", start.incarnation()), known.logEpoch(),
+                    time(atNanos)).update();
+            if (inserted == 0) {
+                throw new StaleNodeException("node " + start.node() + " was started twice at the same time, with"
+                        + " epoch " + start.epoch() + ", and only one start may write to Postgres; stop one of the"
+                        + " two processes");
             }
             settleReleased(connection, start, known, followed);
             outputs.recordStart(connection, start, known);
@@ -108,19 +97,10 @@ public final class BatchTables implements MetadataTables {
     }
 
     private static Known record(Connection connection, NodeStart start) throws SQLException, StaleNodeException {
-        try (PreparedStatement upsert = connection.prepareStatement(RECORD)) {
-            upsert.setString(1, start.node().value());
-            upsert.setLong(2, start.epoch());
-            upsert.setLong(3, start.epoch());
-            upsert.setBoolean(4, start.freshWal());
-            upsert.setBoolean(5, start.freshWal());
-            try (ResultSet rows = upsert.executeQuery()) {
-                if (!rows.next()) {
-                    throw stale(start.node(), start.epoch());
-                }
-                return new Known(start.node(), start.epoch(), rows.getLong(1), rows.getLong(2), rows.getLong(3));
-            }
-        }
+        long epoch = start.epoch();
+        return Sql.of(connection, RECORD, start.node().value(), epoch, epoch, start.freshWal(), start.freshWal())
+                .first(row -> new Known(start.node(), epoch, row.getLong(1), row.getLong(2), row.getLong(3)))
+                .orElseThrow(() -> stale(start.node(), epoch));
     }
 
     /// Completes the positions of handoffs whose endpoint has left the configuration.
@@ -129,17 +109,12 @@ public final class BatchTables implements MetadataTables {
     /// last of these acknowledgements may never have reached Postgres.
     private static void settleReleased(Connection connection, NodeStart start, Known known, List<String> followed)
             throws SQLException {
-        try (PreparedStatement update = connection.prepareStatement("""
+        Sql.of(connection, """
                 update openwit_follower_positions set position = ?, at = now()
                 where node = ? and log_epoch = ? and position < ?
-                and follower ~ '^handoff([.][^:]*)?$' and follower <> all (?)""")) {
-            update.setLong(1, start.logEnd());
-            update.setString(2, start.node().value());
-            update.setLong(3, known.logEpoch());
-            update.setLong(4, start.logEnd());
-            update.setArray(5, connection.createArrayOf("text", followed.toArray()));
-            update.executeUpdate();
-        }
+                and follower ~ '^handoff([.][^:]*)?$' and follower <> all (?)""",
+                start.logEnd(), start.node().value(), known.logEpoch(), start.logEnd(), followed.toArray(String[]::new))
+                .update();
     }
 
     @Override
@@ -156,18 +131,13 @@ public final class BatchTables implements MetadataTables {
     /// Locks the node's row in `openwit_logs`, checks that it is as the last write left it, and updates it.
     private static Known next(Connection connection, Known before, long position)
             throws SQLException, StaleNodeException {
-        try (PreparedStatement update = connection.prepareStatement("""
+        int updated = Sql.of(connection, """
                 update openwit_logs set position = ?, writes = writes + 1
-                where node = ? and epoch = ? and log_epoch = ? and writes = ?""")) {
-            update.setLong(1, position);
-            update.setString(2, before.node().value());
-            update.setLong(3, before.epoch());
-            update.setLong(4, before.logEpoch());
-            update.setLong(5, before.writes());
-            if (update.executeUpdate() == 0) {
-                refuseStale(connection, before.node(), before.epoch());
-                throw new SQLException("the last write is missing, as after a restore from an old snapshot");
-            }
+                where node = ? and epoch = ? and log_epoch = ? and writes = ?""",
+                position, before.node().value(), before.epoch(), before.logEpoch(), before.writes()).update();
+        if (updated == 0) {
+            refuseStale(connection, before.node(), before.epoch());
+            throw new SQLException("the last write is missing, as after a restore from an old snapshot");
         }
         return new Known(before.node(), before.epoch(), before.logEpoch(), position, before.writes() + 1);
     }
@@ -176,14 +146,9 @@ public final class BatchTables implements MetadataTables {
     ///
     /// @throws StaleNodeException a later start of the node has written already
     static void refuseStale(Connection connection, NodeId node, long epoch) throws SQLException, StaleNodeException {
-        try (PreparedStatement select =
-                connection.prepareStatement("select epoch from openwit_logs where node = ? for share")) {
-            select.setString(1, node.value());
-            try (ResultSet rows = select.executeQuery()) {
-                if (rows.next() && rows.getLong(1) > epoch) {
-                    throw stale(node, epoch);
-                }
-            }
+        Sql latest = Sql.of(connection, "select epoch from openwit_logs where node = ? for share", node.value());
+        if (latest.value(Long.class).orElse(epoch) > epoch) {
+            throw stale(node, epoch);
         }
     }
 
@@ -197,40 +162,23 @@ public final class BatchTables implements MetadataTables {
         if (samples.isEmpty()) {
             return;
         }
+        Function<PositionSample, List<?>> columns = sample -> List.of(
+                log.node().value(), sample.follower(), log.logEpoch(), sample.position(), time(sample.atNanos()));
         // A follower may go back at a start and reach a position twice. The time of the first one is kept.
-        try (PreparedStatement insert = connection.prepareStatement("""
+        Sql.batch(connection, """
                 insert into openwit_follower_history (node, follower, log_epoch, position, at)
-                values (?, ?, ?, ?, ?) on conflict do nothing""")) {
-            for (PositionSample sample : samples) {
-                setSample(insert, log, sample);
-                insert.addBatch();
-            }
-            insert.executeBatch();
-        }
+                values (?, ?, ?, ?, ?) on conflict do nothing""", samples, columns);
         // The position never decreases. A batch that is stored stays stored when its follower starts again further
         // back.
-        try (PreparedStatement upsert = connection.prepareStatement("""
+        Map<String, PositionSample> latest = new TreeMap<>();
+        samples.forEach(sample -> latest.merge(
+                sample.follower(), sample, (one, other) -> one.position() > other.position() ? one : other));
+        Sql.batch(connection, """
                 insert into openwit_follower_positions as known (node, follower, log_epoch, position, at)
                 values (?, ?, ?, ?, ?)
                 on conflict (node, follower, log_epoch) do update
-                set position = greatest(known.position, excluded.position), at = excluded.at""")) {
-            Map<String, PositionSample> latest = new TreeMap<>();
-            samples.forEach(sample -> latest.merge(
-                    sample.follower(), sample, (one, other) -> one.position() > other.position() ? one : other));
-            for (PositionSample sample : latest.values()) {
-                setSample(upsert, log, sample);
-                upsert.addBatch();
-            }
-            upsert.executeBatch();
-        }
-    }
-
-    private static void setSample(PreparedStatement statement, Known log, PositionSample sample) throws SQLException {
-        statement.setString(1, log.node().value());
-        statement.setString(2, sample.follower());
-        statement.setLong(3, log.logEpoch());
-        statement.setLong(4, sample.position());
-        statement.setObject(5, time(sample.atNanos()));
+                set position = greatest(known.position, excluded.position), at = excluded.at""",
+                latest.values(), columns);
     }
 
     @Override
@@ -247,44 +195,20 @@ public final class BatchTables implements MetadataTables {
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, before.position());
             if (told == null) {
-                try (PreparedStatement delete =
-                        connection.prepareStatement("delete from openwit_batch_failures where node = ?")) {
-                    delete.setString(1, node.value());
-                    delete.executeUpdate();
-                }
+                Sql.of(connection, "delete from openwit_batch_failures where node = ?", node.value()).update();
             }
-            deleteFailures(connection, gone);
+            Sql.batch(connection, "delete from openwit_batch_failures where id = ?", gone, it -> List.of(it.key()));
             insertFailures(connection, node, fresh);
             return after;
         });
     }
 
-    private static void deleteFailures(Connection connection, Set<FailedBatch> gone) throws SQLException {
-        try (PreparedStatement delete =
-                connection.prepareStatement("delete from openwit_batch_failures where id = ?")) {
-            for (FailedBatch batch : gone) {
-                delete.setString(1, batch.key());
-                delete.addBatch();
-            }
-            delete.executeBatch();
-        }
-    }
-
     private static void insertFailures(Connection connection, NodeId node, Set<FailedBatch> fresh) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("""
+        Sql.batch(connection, """
                 insert into openwit_batch_failures (id, node, stage, message, at) values (?, ?, ?, ?, ?)
                 on conflict (id) do update
-                set stage = excluded.stage, message = excluded.message, at = excluded.at""")) {
-            for (FailedBatch batch : fresh) {
-                insert.setString(1, batch.key());
-                insert.setString(2, node.value());
-                insert.setString(3, batch.stage());
-                insert.setString(4, batch.message());
-                insert.setObject(5, batch.at().atOffset(ZoneOffset.UTC));
-                insert.addBatch();
-            }
-            insert.executeBatch();
-        }
+                set stage = excluded.stage, message = excluded.message, at = excluded.at""",
+                fresh, batch -> List.of(batch.key(), node.value(), batch.stage(), batch.message(), batch.at()));
     }
 
     @Override
@@ -315,11 +239,8 @@ public final class BatchTables implements MetadataTables {
     public void forgetOld(long nowNanos) throws IOException {
         OffsetDateTime now = time(nowNanos);
         database.change(connection -> {
-            try (PreparedStatement delete =
-                    connection.prepareStatement("delete from openwit_follower_history where at < ?")) {
-                delete.setObject(1, now.minusDays(DAYS_OF_HISTORY));
-                delete.executeUpdate();
-            }
+            Sql.of(connection, "delete from openwit_follower_history where at < ?", now.minusDays(DAYS_OF_HISTORY))
+                    .update();
             days.dropOld(connection, now.toLocalDate());
         });
     }
@@ -327,9 +248,5 @@ public final class BatchTables implements MetadataTables {
     @Override
     public void forgetExcess() throws IOException {
         database.change(days::dropExcess);
-    }
-
-    private static OffsetDateTime time(long nanos) {
-        return MetadataDatabase.time(nanos);
     }
 }

@@ -4,7 +4,6 @@ import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Pace;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.StaleNodeException;
 import io.openwit.base.telemetry.Alarm;
@@ -79,7 +78,6 @@ public final class Metastore implements Stepper {
     private final RandomGenerator random;
     private final Telemetry telemetry;
 
-    private final Wakeup pause = new Wakeup();
     private final Pace pace;
     private final List<BatchRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
@@ -239,11 +237,11 @@ public final class Metastore implements Stepper {
         }
         if (replaced != null) {
             telemetry.loopTimes().enter(State.BLOCKED);
-            pause.await(wait);
+            Stepper.super.awaitWork(wait);
         } else if (now - retryAtNanos < 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
             // New batches do not end this pause, because none are read before the next attempt.
-            pause.await(Math.min(wait, retryAtNanos - now));
+            Stepper.super.awaitWork(Math.min(wait, retryAtNanos - now));
         } else if (!pace.rest(now, wait)) {
             follower.awaitMore(wait);
         }

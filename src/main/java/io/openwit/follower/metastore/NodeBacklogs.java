@@ -2,11 +2,10 @@ package io.openwit.follower.metastore;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.Sql;
 import io.openwit.follower.WatchedPosition;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,23 +66,16 @@ public final class NodeBacklogs {
     public List<NodeBacklog> except(NodeId own) throws IOException {
         return database.ask(connection -> {
             List<NodeBacklog> nodes = new ArrayList<>();
-            try (PreparedStatement select = connection.prepareStatement(POSITIONS)) {
-                select.setString(1, WatchedPosition.SENT);
-                select.setString(2, own.value());
-                select.setString(3, WatchedPosition.ALL_OUTPUTS);
-                select.setString(4, WatchedPosition.ARCHIVED);
-                select.setInt(5, MAX_FOLLOWERS);
-                try (ResultSet row = select.executeQuery()) {
-                    while (row.next()) {
-                        if (nodes.isEmpty() || !nodes.getLast().node.equals(row.getString(1))) {
-                            Instant now = row.getObject(6, OffsetDateTime.class).toInstant();
-                            nodes.add(new NodeBacklog(row.getString(1), now, row.getLong(3), new ArrayList<>()));
-                        }
-                        NodeBacklog node = nodes.getLast();
-                        node.followers.add(lag(connection, node, row.getLong(2), row.getString(4), row.getLong(5)));
-                    }
+            Sql positions = Sql.of(connection, POSITIONS, WatchedPosition.SENT, own.value(),
+                    WatchedPosition.ALL_OUTPUTS, WatchedPosition.ARCHIVED, MAX_FOLLOWERS);
+            positions.forEach(row -> {
+                if (nodes.isEmpty() || !nodes.getLast().node.equals(row.getString(1))) {
+                    Instant now = Sql.instant(row, "now");
+                    nodes.add(new NodeBacklog(row.getString(1), now, row.getLong(3), new ArrayList<>()));
                 }
-            }
+                NodeBacklog node = nodes.getLast();
+                node.followers.add(lag(connection, node, row.getLong(2), row.getString(4), row.getLong(5)));
+            });
             return nodes;
         });
     }
@@ -92,28 +84,18 @@ public final class NodeBacklogs {
             Connection connection, NodeBacklog node, long logEpoch, String follower, long position)
             throws SQLException {
         long bytes = Math.max(0, node.end - position);
-        if (bytes == 0) {
-            return new FollowerLag(follower, 0, 0L, Duration.ZERO);
-        }
-        Duration age = Duration.ZERO;
-        try (PreparedStatement select = connection.prepareStatement(BATCHES)) {
-            select.setLong(1, position);
-            select.setString(2, node.node);
-            select.setLong(3, logEpoch);
-            for (int limit : SEARCHED_BATCHES) {
-                select.setInt(4, limit);
-                try (ResultSet row = select.executeQuery()) {
-                    row.next();
+        FollowerLag lag = new FollowerLag(follower, bytes, bytes == 0 ? 0L : null, Duration.ZERO);
+        for (int limit : SEARCHED_BATCHES) {
+            if (lag.rows == null) {
+                lag = Sql.of(connection, BATCHES, position, node.node, logEpoch, limit).one(row -> {
                     OffsetDateTime oldest = row.getObject(3, OffsetDateTime.class);
-                    if (oldest != null && oldest.toInstant().isBefore(node.asOf)) {
-                        age = Duration.between(oldest.toInstant(), node.asOf);
-                    }
-                    if (row.getLong(1) < limit) {
-                        return new FollowerLag(follower, bytes, row.getLong(2), age);
-                    }
-                }
+                    Duration age = oldest != null && oldest.toInstant().isBefore(node.asOf)
+                            ? Duration.between(oldest.toInstant(), node.asOf)
+                            : Duration.ZERO;
+                    return new FollowerLag(follower, bytes, row.getLong(1) < limit ? row.getLong(2) : null, age);
+                });
             }
         }
-        return new FollowerLag(follower, bytes, null, age);
+        return lag;
     }
 }

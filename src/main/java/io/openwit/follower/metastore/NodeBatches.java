@@ -5,15 +5,14 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.Sql;
 import io.openwit.follower.WatchedPosition;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,15 +65,7 @@ public final class NodeBatches implements BatchHistory, OutputHistory {
 
     @Override
     public Optional<Logs> logs() throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(LOGS)) {
-                select.setString(1, node.value());
-                select.setLong(2, epoch);
-                try (ResultSet row = select.executeQuery()) {
-                    return row.next() ? Optional.of(logs(row)) : Optional.empty();
-                }
-            }
-        });
+        return database.ask(connection -> Sql.of(connection, LOGS, node.value(), epoch).first(row -> logs(row)));
     }
 
     private static Logs logs(ResultSet row) throws SQLException {
@@ -113,37 +104,23 @@ public final class NodeBatches implements BatchHistory, OutputHistory {
 
     /// Spares a new node the pages of all others. Ids begin with the node and `-`, and `.` is the next character.
     private boolean mayHaveBatches(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(
-                "select id from openwit_batches where id > ? and id < ? order by id limit 1")) {
-            select.setString(1, node + "-");
-            select.setString(2, node + ".");
-            try (ResultSet row = select.executeQuery()) {
-                return row.next();
-            }
-        }
+        return Sql.of(connection, "select id from openwit_batches where id > ? and id < ? order by id limit 1",
+                node + "-", node + ".").hasRows();
     }
 
     private Page page(Connection connection, Cursor cursor, String sql) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(sql)) {
-            select.setString(1, node.value());
-            select.setObject(2, cursor.arrival().atOffset(ZoneOffset.UTC));
-            select.setObject(3, cursor.arrival().atOffset(ZoneOffset.UTC));
-            select.setString(4, cursor.id());
-            List<Listed> batches = new ArrayList<>();
-            Optional<Cursor> next = Optional.empty();
-            try (ResultSet row = select.executeQuery()) {
-                while (row.next()) {
-                    Instant arrival = row.getObject("arrival", OffsetDateTime.class).toInstant();
-                    if (row.getBoolean("is_listed")) {
-                        batches.add(listed(row, arrival));
-                    }
-                    if (row.getBoolean("is_last")) {
-                        next = Optional.of(new Cursor(arrival, row.getString("id")));
-                    }
-                }
+        List<Listed> batches = new ArrayList<>();
+        List<Cursor> next = new ArrayList<>();
+        Sql.of(connection, sql, node.value(), cursor.arrival(), cursor.arrival(), cursor.id()).forEach(row -> {
+            Instant arrival = Sql.instant(row, "arrival");
+            if (row.getBoolean("is_listed")) {
+                batches.add(listed(row, arrival));
             }
-            return new Page(batches, next);
-        }
+            if (row.getBoolean("is_last")) {
+                next.add(new Cursor(arrival, row.getString("id")));
+            }
+        });
+        return new Page(batches, next.stream().findFirst());
     }
 
     private static Listed listed(ResultSet row, Instant arrival) throws SQLException {

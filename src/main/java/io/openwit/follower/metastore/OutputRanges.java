@@ -5,15 +5,13 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.Rights;
+import io.openwit.base.postgres.Sql;
 import io.openwit.base.postgres.StaleNodeException;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -63,10 +61,7 @@ final class OutputRanges {
     }
 
     private static boolean holds(Connection connection, String condition) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("select " + condition)) {
-            return row.next() && row.getBoolean(1);
-        }
+        return Sql.of(connection, "select " + condition).one(row -> row.getBoolean(1));
     }
 
     /// The outputs that each WAL of the node had last, by log epoch, with the positions that Postgres knows.
@@ -75,17 +70,11 @@ final class OutputRanges {
         if (!isReadable(connection)) {
             return outputs;
         }
-        try (PreparedStatement select = connection.prepareStatement(OPEN)) {
-            select.setString(1, node.value());
-            try (ResultSet row = select.executeQuery()) {
-                while (row.next()) {
-                    outputs.computeIfAbsent(row.getLong("log_epoch"), _ -> new ArrayList<>()).add(new StartedOutput(
-                            row.getString("output"), row.getString("identity"),
-                            set(row.getArray("signals"), Signal::ofLabel), set(row.getArray("tenants"), TenantId::new),
-                            row.getLong("position")));
-                }
-            }
-        }
+        Sql.of(connection, OPEN, node.value()).forEach(row -> outputs
+                .computeIfAbsent(row.getLong("log_epoch"), _ -> new ArrayList<>()).add(new StartedOutput(
+                        row.getString("output"), row.getString("identity"),
+                        set(row.getArray("signals"), Signal::ofLabel), set(row.getArray("tenants"), TenantId::new),
+                        row.getLong("position"))));
         return outputs;
     }
 
@@ -123,11 +112,11 @@ final class OutputRanges {
     /// Gives an output the ranges of its former name, unless its new name has ranges of its own.
     private static boolean rename(Connection connection, Known log, StartedOutput from, StartedOutput to)
             throws SQLException {
-        return run(connection, """
+        return Sql.of(connection, """
                 update openwit_output_ranges r set output = ? where node = ? and log_epoch = ? and output = ?
                 and not exists (select from openwit_output_ranges o
                                 where o.node = r.node and o.log_epoch = r.log_epoch and o.output = ?)""",
-                to.name(), log.node().value(), log.logEpoch(), from.name(), to.name()) > 0;
+                to.name(), log.node().value(), log.logEpoch(), from.name(), to.name()).update() > 0;
     }
 
     /// The settings of a start also count for the backlog, so its range replaces all that begin at its position or
@@ -138,20 +127,20 @@ final class OutputRanges {
         boolean isUnchanged = before != null && before.position() <= output.position()
                 && before.equals(new StartedOutput(
                         before.name(), output.identity(), output.signals(), output.tenants(), before.position()));
-        run(connection, "delete from openwit_output_ranges" + OF_OUTPUT
+        Sql.of(connection, "delete from openwit_output_ranges" + OF_OUTPUT
                 + " and first_position >= ? and (kind <> 'SENDS' or not ?)",
-                node, log.logEpoch(), output.name(), output.position(), isUnchanged);
+                node, log.logEpoch(), output.name(), output.position(), isUnchanged).update();
         if (isUnchanged) {
             return;
         }
         end(connection, log, output, output.position());
-        run(connection, """
+        Sql.of(connection, """
                 insert into openwit_output_ranges
                 (node, log_epoch, output, kind, first_position, identity, signals, tenants)
                 values (?, ?, ?, 'SENDS', ?, ?, ?, ?)""",
                 node, log.logEpoch(), output.name(), output.position(), output.identity(),
                 output.signals().stream().map(Signal::label).sorted().toArray(String[]::new),
-                output.tenants().stream().map(TenantId::value).sorted().toArray(String[]::new));
+                output.tenants().stream().map(TenantId::value).sorted().toArray(String[]::new)).update();
     }
 
     private static void remove(Connection connection, Known log, StartedOutput output, long logEnd)
@@ -163,9 +152,9 @@ final class OutputRanges {
     }
 
     private static void end(Connection connection, Known log, StartedOutput output, long position) throws SQLException {
-        run(connection, "update openwit_output_ranges set end_position = ?, at = now()" + OF_OUTPUT
+        Sql.of(connection, "update openwit_output_ranges set end_position = ?, at = now()" + OF_OUTPUT
                 + " and kind = 'SENDS' and (end_position is null or end_position > ?)",
-                position, log.node().value(), log.logEpoch(), output.name(), position);
+                position, log.node().value(), log.logEpoch(), output.name(), position).update();
     }
 
     /// @param bounds of at least one range
@@ -176,11 +165,12 @@ final class OutputRanges {
 
     private static void insert(Connection connection, Known log, String output, String kind, long[] bounds)
             throws SQLException {
-        run(connection, """
+        Sql.of(connection, """
                 insert into openwit_output_ranges (node, log_epoch, output, kind, first_position, end_position, bounds)
                 values (?, ?, ?, ?, ?, ?, ?) on conflict (node, log_epoch, output, kind, first_position)
                 do update set end_position = excluded.end_position, bounds = excluded.bounds""",
-                log.node().value(), log.logEpoch(), output, kind, bounds[0], bounds[bounds.length - 1], bounds);
+                log.node().value(), log.logEpoch(), output, kind, bounds[0], bounds[bounds.length - 1], bounds)
+                .update();
     }
 
     /// Creates the table if it is missing, makes the change, and deletes the node's ranges that are older than all
@@ -190,15 +180,13 @@ final class OutputRanges {
         Savepoint before = connection.setSavepoint();
         try {
             if (holds(connection, "to_regclass('openwit_output_ranges') is null")) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute(CREATE);
-                }
+                Sql.execute(connection, CREATE);
             }
             change.run(connection);
-            run(connection, """
+            Sql.of(connection, """
                     delete from openwit_output_ranges
                     where node = ? and end_position is not null and now() - at > ? * interval '1 day'""",
-                    log.node().value(), keptDays + 1.0);
+                    log.node().value(), keptDays + 1.0).update();
         } catch (SQLException e) {
             if (!Rights.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                 throw e;
@@ -210,16 +198,6 @@ final class OutputRanges {
                         + " owner of the tables, and grant this user select, insert, update and delete on it: "
                         + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
             }
-        }
-    }
-
-    /// @return the number of changed rows
-    private static int run(Connection connection, String sql, Object... values) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            for (int i = 0; i < values.length; i++) {
-                statement.setObject(i + 1, values[i]);
-            }
-            return statement.executeUpdate();
         }
     }
 }

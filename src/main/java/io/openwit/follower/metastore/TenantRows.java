@@ -4,12 +4,9 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.Sql;
 import java.io.IOException;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.Set;
 
 /// Counts and deletes what Postgres has about a tenant. Thread-safe.
@@ -40,8 +37,8 @@ public final class TenantRows {
     /// @param takingPart the nodes that delete their own rows, with this one
     /// @param at the time of the erasure, which is the cut for all other nodes
     public record Share(TenantId tenant, BatchId cut, Set<NodeId> takingPart, Instant at) {
-        private Object[] names() {
-            return takingPart.stream().map(NodeId::value).toArray();
+        private String[] names() {
+            return takingPart.stream().map(NodeId::value).toArray(String[]::new);
         }
     }
 
@@ -51,53 +48,25 @@ public final class TenantRows {
 
     /// The tenant's batches of one node, at most [#MAX_COUNTED].
     public long countBatches(TenantId tenant, NodeId node) throws IOException {
-        return database.ask(connection -> {
-            try (PreparedStatement count = connection.prepareStatement(
-                    "select count(*) from (select from openwit_batches where tenant = ? and node = ? limit ?) own")) {
-                count.setString(1, tenant.value());
-                count.setString(2, node.value());
-                count.setInt(3, MAX_COUNTED);
-                return numberOf(count);
-            }
-        });
+        return database.ask(connection -> Sql.of(connection,
+                "select count(*) from (select from openwit_batches where tenant = ? and node = ? limit ?) own",
+                tenant.value(), node.value(), MAX_COUNTED).one(row -> row.getLong(1)));
     }
 
     /// Deletes some batches, with the messages of their failures.
     ///
     /// @return whether none is left
     public boolean deleteSomeBatches(Share share) throws IOException {
-        return database.changeAndAsk(connection -> {
-            try (PreparedStatement delete = connection.prepareStatement(DELETE_BATCHES)) {
-                delete.setString(1, share.tenant.value());
-                delete.setString(2, share.cut.node().value());
-                delete.setLong(3, share.cut.epoch());
-                delete.setLong(4, share.cut.sequence());
-                delete.setArray(5, connection.createArrayOf("text", share.names()));
-                delete.setObject(6, share.at.atOffset(ZoneOffset.UTC));
-                delete.setInt(7, BATCHES_PER_TRANSACTION);
-                // Fewer rows than the limit prove nothing, because another node may have deleted the same ones.
-                return numberOf(delete) == 0;
-            }
-        });
+        // Fewer rows than the limit prove nothing, because another node may have deleted the same ones.
+        return database.changeAndAsk(connection -> Sql.of(connection, DELETE_BATCHES,
+                share.tenant.value(), share.cut.node().value(), share.cut.epoch(), share.cut.sequence(), share.names(),
+                share.at, BATCHES_PER_TRANSACTION).one(row -> row.getLong(1) == 0));
     }
 
     /// Deletes the index of the tenant's archive files. The node's index writes the rows of later files again.
     public void deleteArchiveFiles(Share share) throws IOException {
-        database.change(connection -> {
-            try (PreparedStatement delete = connection.prepareStatement(
-                    "delete from openwit_archive_files where tenant = ? and (node = ? or node <> all (?))")) {
-                delete.setString(1, share.tenant.value());
-                delete.setString(2, share.cut.node().value());
-                delete.setArray(3, connection.createArrayOf("text", share.names()));
-                delete.executeUpdate();
-            }
-        });
-    }
-
-    private static long numberOf(PreparedStatement statement) throws SQLException {
-        try (ResultSet row = statement.executeQuery()) {
-            row.next();
-            return row.getLong(1);
-        }
+        database.change(connection -> Sql.of(connection,
+                "delete from openwit_archive_files where tenant = ? and (node = ? or node <> all (?))",
+                share.tenant.value(), share.cut.node().value(), share.names()).update());
     }
 }
