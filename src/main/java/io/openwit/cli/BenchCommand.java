@@ -145,8 +145,7 @@ final class BenchCommand implements Callable<Integer> {
     @Command(
             name = "wal",
             description = {
-                "Measures the WAL on the disk of --dir: its writer, its answers, its bytes, its way into Postgres, and"
-                        + " its starts.",
+                "Measures the WAL on the disk of --dir: its writer, its answers, its bytes, and its starts.",
                 "Takes about two minutes. Needs up to 13 GiB of the disk, or the backlog and 3 GiB if that is more. All"
                         + " of it is removed at the end.",
                 "If the volume has less room, the backlog is smaller, and the table says so."

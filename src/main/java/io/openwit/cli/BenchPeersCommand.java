@@ -93,7 +93,9 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         }
         Path script = PeersBench.findScript();
         progress("making the AOT cache if it is missing");
-        if (!IdlePreparation.prepare(script.toString())) {
+        ProcessBuilder prepare =
+                new ProcessBuilder(script.toString(), "prepare", "--for", Long.toString(ProcessHandle.current().pid()));
+        if (prepare.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor() != 0) {
             progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
         }
         PeersReport report = new PeersBench(plan, script, directory, this::progress).run();

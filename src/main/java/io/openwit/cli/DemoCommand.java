@@ -1,17 +1,17 @@
 package io.openwit.cli;
 
-import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.bench.BenchDirectory;
+import io.openwit.cli.bench.WholeNode;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.Demo;
 import io.openwit.cli.demo.DemoLake;
 import io.openwit.cli.demo.ShopTraffic;
-import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,13 +21,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -114,15 +112,7 @@ final class DemoCommand implements Callable<Integer> {
 
     private int run(Path directory, @Nullable BrokerProcess broker, StopSignal signal)
             throws CommandException, ConfigException, InterruptedException, IOException {
-        List<String> settings = new ArrayList<>(List.of(
-                "node.id=demo",
-                "node.data_dir=" + directory,
-                "ingestion.grpc.port=0",
-                "ingestion.http.port=0",
-                "ingest_node.port=0",
-                "storage_node.flight.bind_addr=127.0.0.1:0",
-                "admin.port=" + adminPort(),
-                "processing.wal.segment_bytes=32MiB"));
+        List<String> settings = new ArrayList<>(List.of("processing.wal.segment_bytes=32MiB"));
         Optional<DemoLake> tables =
                 lake ? Optional.of(new DemoLake(Files.createTempDirectory("openwit-lake-"))) : Optional.empty();
         tables.map(DemoLake::settings).ifPresent(settings::addAll);
@@ -136,8 +126,7 @@ final class DemoCommand implements Callable<Integer> {
                     "ingestion.kafka.group_id=" + Demo.GROUP,
                     "ingestion.kafka.topics=[{pattern: \"otlp_{signal}_{tenant}\"}]"));
         }
-        Config config = ConfigRules.read(Optional.empty(), settings, Optional.empty(), System::getenv);
-        NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
+        NodeRuntime node = new WholeNode("demo", directory, adminPort(), settings).runtime();
         try {
             Demo demo = new Demo(node, broker, tables, spec.commandLine().getOut(), Duration.ofSeconds(seconds));
             if (!demo.run()) {
@@ -185,10 +174,6 @@ final class DemoCommand implements Callable<Integer> {
             spec.commandLine().getOut().println("kept: " + directory);
             return;
         }
-        try (Stream<Path> tree = Files.walk(directory)) {
-            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
+        BenchDirectory.remove(directory);
     }
 }

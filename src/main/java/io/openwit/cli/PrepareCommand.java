@@ -4,7 +4,6 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
-import io.openwit.cli.bench.TrainingRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Option;
         name = "prepare",
         description = {
             "Makes the AOT cache, with which a node starts sooner and reaches its speed sooner.",
-            "Does nothing if the cache is up to date. A clone, the demo and an idle node make it by themselves."
+            "Does nothing if the cache is up to date. A clone and the demo make it by themselves."
         },
         mixinStandardHelpOptions = true)
 final class PrepareCommand implements Callable<Integer> {

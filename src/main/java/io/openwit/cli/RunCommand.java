@@ -129,12 +129,11 @@ public final class RunCommand implements Callable<Integer> {
                 .plusMillis(config.get(ProcessSettings.SHUTDOWN_MS));
         try (StopSignal signal = StopSignal.listen(stopLimit)) {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
-            IdlePreparation preparation = new IdlePreparation(config);
             try {
                 node.start();
                 spec.commandLine().getOut().println(node.readyLine());
                 spec.commandLine().getOut().flush();
-                preparation.start();
+                mentionMissingCache(config);
                 signal.await();
             } catch (ForeignWalException | BackupRefusedException e) {
                 throw CommandException.usage("the node does not start: " + e.getMessage(), e);
@@ -152,11 +151,19 @@ public final class RunCommand implements Callable<Integer> {
             } finally {
                 signal.beginCleaning();
                 node.stop();
-                preparation.close();
             }
             LOG.info("node stopped");
         }
         return ExitCode.DONE;
+    }
+
+    private static void mentionMissingCache(Config config) {
+        // The script `openwit` sets this property to its own path if it has no cache and can make one.
+        String script = System.getProperty("openwit.prepare");
+        if (script != null && MemoryPlan.of(config, ContainerMemory.limitBytes()).hasRoomForAotCache()) {
+            LOG.info("there is no AOT cache, so the node takes longer to reach its speed: `" + script
+                    + " prepare` makes it");
+        }
     }
 
     /// @throws ConfigException the configuration has a mistake, or is incomplete without a file that is a pipe

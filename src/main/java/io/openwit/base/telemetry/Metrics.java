@@ -1,7 +1,7 @@
 package io.openwit.base.telemetry;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.JvmReadings.Figure;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Gauge;
@@ -12,11 +12,16 @@ import io.prometheus.metrics.core.metrics.SummaryWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.prometheus.metrics.model.snapshots.Unit;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
+import java.lang.management.MemoryUsage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// All metrics of the system. The names are stable, and each name contains its unit. Thread-safe.
@@ -62,6 +67,15 @@ public final class Metrics {
     ///
     /// @param type `counter`, `gauge`, `histogram` or `summary`
     public record Definition(String name, String type, String unit, String help, List<Label> labels) {}
+
+    /// Metrics that have a class of their own.
+    abstract static class Part {
+        final Metrics all;
+
+        Part(Metrics all) {
+            this.all = all;
+        }
+    }
 
     public final PrometheusRegistry registry = new PrometheusRegistry();
 
@@ -540,18 +554,19 @@ public final class Metrics {
 
     /// Declares the metrics of the JVM and the process, under the names that Prometheus's clients give them.
     public Metrics() {
-        memory("jvm_memory_used_bytes", "Memory of the JVM in use", Figure.HEAP_USED, Figure.NON_HEAP_USED);
-        memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system",
-                Figure.HEAP_COMMITTED, Figure.NON_HEAP_COMMITTED);
-        memory("jvm_memory_max_bytes", "Most memory that the JVM may take; -1 without a limit",
-                Figure.HEAP_MAX, Figure.NON_HEAP_MAX);
+        memory("jvm_memory_used_bytes", "Memory of the JVM in use", MemoryUsage::getUsed);
+        memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system", MemoryUsage::getCommitted);
+        memory("jvm_memory_max_bytes", "Most memory that the JVM may take; -1 without a limit", MemoryUsage::getMax);
         collections("jvm_gc_collection_seconds", "Time in garbage collections");
-        figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones", Figure.THREADS);
+        figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones",
+                () -> ManagementFactory.getThreadMXBean().getThreadCount());
         cpu("process_cpu_seconds_total", "CPU time of the process, without that of the embedded Postgres");
-        figure("process_resident_memory_bytes", "bytes", "Resident memory of the process", Figure.RESIDENT_BYTES);
-        figure("process_open_fds", "files", "Open files and sockets", Figure.OPEN_FILES);
-        figure("process_max_fds", "files", "Limit for open files and sockets", Figure.MAX_FILES);
-        figure("process_start_time_seconds", "seconds", "Start of the JVM, since 1970", Figure.START_SECONDS);
+        figure("process_resident_memory_bytes", "bytes", "Resident memory of the process", JvmReadings::residentBytes);
+        figure("process_open_fds", "files", "Open files and sockets", JvmReadings::openFiles);
+        figure("process_max_fds", "files", "Limit for open files and sockets",
+                () -> JvmReadings.ofSystem(UnixOperatingSystemMXBean::getMaxFileDescriptorCount));
+        figure("process_start_time_seconds", "seconds", "Start of the JVM, since 1970",
+                () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
     }
 
     /// The value of the label `tenant`: the tenant's name, or a common value after the first [#MAX_TENANTS] tenants.
@@ -639,19 +654,20 @@ public final class Metrics {
         return Info.builder().name(name).help(help).labelNames(labelNames).register(registry);
     }
 
-    private void figure(String name, String unit, String help, Figure figure) {
+    private void figure(String name, String unit, String help, DoubleSupplier figure) {
         define(name, "gauge", unit, help);
         GaugeWithCallback.builder().name(name).help(help)
-                .callback(series -> series.call(JvmReadings.read(figure)))
+                .callback(series -> series.call(figure.getAsDouble()))
                 .register(registry);
     }
 
-    private void memory(String name, String help, Figure heap, Figure nonHeap) {
+    private void memory(String name, String help, ToLongFunction<MemoryUsage> figure) {
         String[] labelNames = define(name, "gauge", "bytes", help, new Label("area", "`heap` or `nonheap`"));
         GaugeWithCallback.builder().name(name).help(help).labelNames(labelNames)
                 .callback(series -> {
-                    series.call(JvmReadings.read(heap), "heap");
-                    series.call(JvmReadings.read(nonHeap), "nonheap");
+                    MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
+                    series.call((double) figure.applyAsLong(memory.getHeapMemoryUsage()), "heap");
+                    series.call((double) figure.applyAsLong(memory.getNonHeapMemoryUsage()), "nonheap");
                 })
                 .register(registry);
     }
@@ -659,7 +675,7 @@ public final class Metrics {
     private void cpu(String name, String help) {
         define(name, "counter", "seconds", help);
         CounterWithCallback.builder().name(name).help(help)
-                .callback(series -> series.call(JvmReadings.read(Figure.CPU_SECONDS)))
+                .callback(series -> series.call(JvmReadings.cpuNanos() / 1e9))
                 .register(registry);
     }
 

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /// sender. It also takes OTLP/gRPC, and counts the rows of both.
 ///
 /// Source: Apache Arrow, `Flight.proto`; docs/flight.md.
-final class AnsweringEndpoint implements AutoCloseable {
+public final class AnsweringEndpoint implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 256 << 20;
     private static final int WINDOW_BYTES = 8 << 20;
 
@@ -42,7 +42,7 @@ final class AnsweringEndpoint implements AutoCloseable {
     private final Server server;
 
     /// Opens the endpoint on a free port of the loopback interface.
-    AnsweringEndpoint() throws IOException {
+    public AnsweringEndpoint() throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .directExecutor()
                 .bossEventLoopGroup(threads)
@@ -58,7 +58,7 @@ final class AnsweringEndpoint implements AutoCloseable {
                 .start();
     }
 
-    int port() {
+    public int port() {
         return server.getPort();
     }
 

@@ -72,12 +72,15 @@ public final class BenchBatches {
             target = new OneBatch(columns);
         }
 
-        void begin(TenantId tenant) {
-            columns.reset(tenant);
+        /// Begins a batch with these requests, each followed by [Bytes#SLACK] unused bytes.
+        void read(byte[][] requests) {
+            columns.reset(TenantId.DEFAULT);
+            for (byte[] request : requests) {
+                read(request);
+            }
         }
 
-        /// @param request followed by [Bytes#SLACK] unused bytes
-        void read(byte[] request) {
+        private void read(byte[] request) {
             columns.beginPart();
             try {
                 reader.read(signal, request, 0, request.length - Bytes.SLACK, ARRIVAL, target, result);
@@ -113,10 +116,7 @@ public final class BenchBatches {
 
     public static Batch ofRequests(Signal signal, int requests, int rows) {
         Decoder decoder = new Decoder(signal);
-        decoder.begin(TenantId.DEFAULT);
-        for (byte[] request : requests(signal, requests, rows)) {
-            decoder.read(request);
-        }
+        decoder.read(requests(signal, requests, rows));
         return decoder.seal();
     }
 

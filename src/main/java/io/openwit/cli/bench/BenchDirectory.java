@@ -1,12 +1,10 @@
 package io.openwit.cli.bench;
 
+import io.openwit.base.disk.FileDisk;
 import io.openwit.base.process.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
 
 /// A temporary directory for the files of a benchmark. Closing it removes the directory.
 public final class BenchDirectory implements AutoCloseable {
@@ -54,17 +52,10 @@ public final class BenchDirectory implements AutoCloseable {
         return path.resolve(name);
     }
 
-    static void remove(Path tree) throws IOException {
-        if (!Files.exists(tree)) {
-            return;
-        }
-        List<Path> deepestFirst;
-        try (Stream<Path> all = Files.walk(tree)) {
-            deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-        }
-        for (Path each : deepestFirst) {
-            Files.deleteIfExists(each);
-        }
+    /// Deletes a file or a directory, if it exists.
+    public static void remove(Path tree) throws IOException {
+        new FileDisk().deleteBelow(tree);
+        Files.deleteIfExists(tree);
     }
 
     @Override

@@ -6,7 +6,6 @@ import com.sun.management.ThreadMXBean;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -48,12 +47,7 @@ public final class DecodeBench {
             otlp += request.length - Bytes.SLACK;
         }
         BenchBatches.Decoder decoder = new BenchBatches.Decoder(signal);
-        Runnable read = () -> {
-            decoder.begin(TenantId.DEFAULT);
-            for (byte[] request : requests) {
-                decoder.read(request);
-            }
-        };
+        Runnable read = () -> decoder.read(requests);
         nanosPerRow(read);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();

@@ -22,6 +22,7 @@ final class DiskLimit implements AutoCloseable {
     static final int PAGE_BYTES = 4096;
 
     private final Clocks clocks;
+    private final Path path;
     private final DiskFile file;
     private final ByteBuffer noise = ByteBuffer.allocateDirect(MAX_BLOCK_BYTES);
     private long at;
@@ -37,13 +38,10 @@ final class DiskLimit implements AutoCloseable {
         }
     }
 
-    /// Writes the whole file once, and forces it.
-    static DiskLimit open(Path path, Clocks clocks) throws IOException {
-        return new DiskLimit(new FileDisk().create(path), clocks);
-    }
-
-    private DiskLimit(DiskFile file, Clocks clocks) throws IOException {
-        this.file = file;
+    /// Writes the whole file once, and forces it. [#close] removes it.
+    DiskLimit(Path path, Clocks clocks) throws IOException {
+        this.path = path;
+        file = new FileDisk().create(path);
         this.clocks = clocks;
         byte[] bytes = new byte[MAX_BLOCK_BYTES];
         new SplittableRandom(1).nextBytes(bytes);
@@ -79,5 +77,6 @@ final class DiskLimit implements AutoCloseable {
     @Override
     public void close() throws IOException {
         file.close();
+        BenchDirectory.remove(path);
     }
 }

@@ -8,6 +8,7 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.telemetry.JvmReadings;
 import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -18,12 +19,10 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,14 +75,9 @@ public final class KafkaBench {
     /// @param doorBytes the part of `bytes` that the thread that reads Kafka has allocated
     private record Reading(long rows, long nanos, long cpuNanos, long bytes, long doorBytes) {
         static Reading now(long rows, long nanos) {
-            return new Reading(rows, nanos, ProcessCpu.nanos(), THREADS.getTotalThreadAllocatedBytes(), bytesOfDoor());
-        }
-
-        private static long bytesOfDoor() {
-            return Arrays.stream(THREADS.getThreadInfo(THREADS.getAllThreadIds()))
-                    .filter(thread -> thread != null && thread.getThreadName().equals(KafkaComponent.LOOP))
-                    .mapToLong(thread -> THREADS.getThreadAllocatedBytes(thread.getThreadId()))
-                    .sum();
+            return new Reading(
+                    rows, nanos, (long) JvmReadings.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
+                    LinuxProcess.allocatedBy(KafkaComponent.LOOP));
         }
 
         Reading since(Reading begin) {
@@ -199,8 +193,7 @@ public final class KafkaBench {
                 .connections(CONNECTIONS)
                 .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
                 .duration(LIMIT);
-        try (BenchLoad load = new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor())) {
-            load.run().start();
+        try (BenchLoad load = new BenchLoad(options)) {
             load.run().await(LIMIT);
         }
     }

@@ -1,6 +1,7 @@
 package io.openwit.cli.bench;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.JvmReadings;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.node.NodeRuntime;
 
@@ -55,10 +56,10 @@ record NodeReading(
                 (long) metrics.walBytesPrewritten.get(),
                 (long) (metrics.archiveBytesWritten.get() + metrics.archiveBytesCompacted.get()),
                 LinuxProcess.writtenBytes(),
-                ProcessCpu.nanos(),
+                (long) JvmReadings.cpuNanos(),
                 node.followerLagBytes(),
-                LinuxProcess.residentBytes(),
-                LinuxProcess.openFiles(),
+                (long) JvmReadings.residentBytes(),
+                (long) JvmReadings.openFiles(),
                 (long) metrics.storageParquetFiles.get(),
                 (long) (metrics.storagePendingSeconds.get() * 1_000));
     }

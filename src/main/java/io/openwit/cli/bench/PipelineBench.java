@@ -8,7 +8,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.LoadRun;
+import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +24,18 @@ public final class PipelineBench implements AutoCloseable {
 
     /// It reads the rows of all tenants.
     private static final String QUERY = "select service_name, count(*) from logs where severity >= 17 group by 1";
+
+    /// This part of the time, and at most [#MAX_SETTLING], passes before the first reading, so that the backlog has
+    /// reached its usual size.
+    private static final int SETTLING_PART = 5;
+
+    private static final Duration MAX_SETTLING = Duration.ofSeconds(20);
+    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final long LOOK_MILLIS = 20;
+
+    /// Without a rate, the load pauses while the rows of this many landing files are not in Parquet files. Storage then
+    /// always has work.
+    private static final int MAX_FILES_BEHIND = 4;
 
     private final BenchDirectory directory;
     private final WholeNode node;
@@ -76,22 +88,53 @@ public final class PipelineBench implements AutoCloseable {
         return table;
     }
 
-    /// Measures what the node sustains. Call [#run] before, which starts the node and warms it up.
+    /// Measures how many rows the node can take permanently. The WAL takes more rows than storage writes to Parquet
+    /// files, but only until the volume is full. Call [#run] before, which starts the node and warms it up.
     ///
     /// @param length of the measurement
     /// @param queryInterval from one query to the next; empty for no queries
     public BenchTable sustain(Duration length, SteadyLoad steady, Optional<Duration> queryInterval)
             throws IOException, InterruptedException {
         progress.accept("load for " + length.toSeconds() + " s, with storage");
-        SustainedBench bench = new SustainedBench(node, directory, length, steady);
         if (queryInterval.isEmpty()) {
-            return bench.run();
+            return sustain(length, steady);
         }
         String admin = "http://" + node.runtime().doors().get("admin");
         try (RepeatedQuery queries = RepeatedQuery.start(admin, QUERY, queryInterval.get())) {
-            BenchTable table = bench.run();
+            BenchTable table = sustain(length, steady);
             queries.addTo(table);
             return table;
+        }
+    }
+
+    private BenchTable sustain(Duration length, SteadyLoad steady) throws IOException, InterruptedException {
+        // The load lasts longer than the measurement, which ends it.
+        LoadOptions.Builder options =
+                steady.applyTo(node.loadOver(Protocol.HTTP)).signals(Signal.LOGS).duration(length.multipliedBy(2));
+        long began = System.nanoTime();
+        try (BenchLoad load = new BenchLoad(options, Executors.newCachedThreadPool())) {
+            Duration settling = length.dividedBy(SETTLING_PART);
+            await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
+            Readings readings = new Readings(NodeReading.of(node.runtime(), Signal.LOGS));
+            boolean hasRoom = true;
+            while (hasRoom && System.nanoTime() - began < length.toNanos()) {
+                await(load, steady, PAUSE);
+                readings.add(NodeReading.of(node.runtime(), Signal.LOGS));
+                hasRoom = directory.room() > 0;
+            }
+            return new SustainedTable(steady, readings, load.run().report(), hasRoom).table();
+        }
+    }
+
+    /// Waits. If storage sets the pace, the load pauses meanwhile whenever storage is behind.
+    private void await(BenchLoad load, SteadyLoad steady, Duration pause) throws InterruptedException {
+        long maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(StorageSettings.STORAGE_FLUSH_ROWS);
+        long began = System.nanoTime();
+        while (System.nanoTime() - began < pause.toNanos()) {
+            if (steady.hasNoRate()) {
+                load.run().hold(NodeReading.backlogRows(node.runtime(), Signal.LOGS) > maxBacklogRows);
+            }
+            Thread.sleep(LOOK_MILLIS);
         }
     }
 
@@ -101,13 +144,8 @@ public final class PipelineBench implements AutoCloseable {
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .duration(time);
-        try (BenchLoad load = new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor())) {
-            LoadRun run = load.run();
-            run.start();
-            while (!run.finished()) {
-                run.await(time);
-            }
-            return run.report();
+        try (BenchLoad load = new BenchLoad(options)) {
+            return load.finish();
         }
     }
 

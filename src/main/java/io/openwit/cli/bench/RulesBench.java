@@ -2,7 +2,6 @@ package io.openwit.cli.bench;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.wire.otlp.rules.Normalisation;
 import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.RowSchema;
@@ -71,10 +70,7 @@ final class RulesBench {
     /// @return the CPU time
     private long read(BenchBatches.Decoder decoder, byte[][] requests) {
         long before = threads.getCurrentThreadCpuTime();
-        decoder.begin(TenantId.DEFAULT);
-        for (byte[] request : requests) {
-            decoder.read(request);
-        }
+        decoder.read(requests);
         return threads.getCurrentThreadCpuTime() - before;
     }
 

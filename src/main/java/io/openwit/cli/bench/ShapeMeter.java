@@ -16,7 +16,6 @@ import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 
 /// Sends loads to one process, and measures what each costs. Not thread-safe.
@@ -72,9 +71,7 @@ final class ShapeMeter {
 
     private LoadReport send(LoadShape shape, Duration time) throws CommandException, IOException, InterruptedException {
         try (BenchLoad load = new BenchLoad(
-                shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time),
-                Executors.newVirtualThreadPerTaskExecutor())) {
-            load.run().start();
+                shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
             while (!load.run().await(LOOK)) {
                 process.requireAlive();
             }

@@ -1,12 +1,12 @@
 package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
+import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.WalNode.Behind;
 import io.openwit.wal.WalVerifier;
@@ -83,12 +83,7 @@ final class StartTimes {
     private void build(Path path, long bytes) throws IOException, InterruptedException, CommandException {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS_PER_BATCH, ROWS_PER_REQUEST);
         WalNode node = WalNode.open(path, Behind.STANDING, bytes + SCAN_SPARE_BYTES, true, clocks);
-        Producers.Result result = new Producers(PRODUCERS, clocks)
-                .run(
-                        node.node(),
-                        number -> BenchBatches.anew(batch, number, TenantId.DEFAULT),
-                        BUILD_LIMIT,
-                        bytes / batch.bytes());
+        Producers.Result result = node.send(PRODUCERS, batch, ONE_TENANT, BUILD_LIMIT, bytes / batch.bytes());
         WalBench.checkAnswered(result);
         node.abandon();
     }

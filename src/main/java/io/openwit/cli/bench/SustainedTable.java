@@ -2,24 +2,19 @@ package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
 
-import io.openwit.cli.bench.ThreadShares.ThreadKind;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/// Makes the table of [SustainedBench].
+/// Makes the table of [PipelineBench#sustain].
 ///
-/// @param cpu CPU time by kind of thread, from the first reading to the last
 /// @param load the load up to the last reading
 /// @param hadRoom whether the volume had room for the whole measurement
-record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long> cpu, LoadReport load,
-        boolean hadRoom) {
+record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boolean hadRoom) {
     /// What a node on two cores should sustain.
     private static final double TARGET_ROWS_PER_SECOND = 200_000;
 
-    private static final double TARGET_STORAGE_MICROS_PER_ROW = 3;
     private static final double TARGET_STORAGE_BYTES_PER_BYTE = 0.6;
 
     /// A rate that misses its target by no more than this share has reached it, because files are finished in steps.
@@ -34,7 +29,9 @@ record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long
         if (!hadRoom) {
             table.add("ended early", "the volume is full: choose another one with --dir");
         }
-        cpu(table);
+        long rows = readings.growth(NodeReading::acknowledgedRows);
+        table.add("CPU of node and load",
+                rows == 0 ? "no rows" : format("%.2f µs per row", readings.growth(NodeReading::cpuNanos) / 1e3 / rows));
         bytes(table);
         bounds(table);
         return table;
@@ -81,27 +78,6 @@ record SustainedTable(SteadyLoad steady, Readings readings, Map<ThreadKind, Long
                 table.add("  the reason", why);
             }
         }
-    }
-
-    private void cpu(BenchTable table) {
-        table.add("CPU of node and load",
-                perRow(readings.growth(NodeReading::cpuNanos), NodeReading::acknowledgedRows));
-        cpu.forEach((kind, nanos) -> table.add("  " + kind.label(), perRow(nanos, NodeReading::acknowledgedRows)));
-        long storage = cpu.getOrDefault(ThreadKind.STORAGE, 0L);
-        double stored = readings.perSecond(NodeReading::parquetRows) * readings.seconds();
-        if (storage > 0 && stored > 0) {
-            double micros = storage / 1e3 / stored;
-            table.add(
-                    "CPU of storage for a row in Parquet files",
-                    format("%.2f µs", micros),
-                    format("%.0f µs", TARGET_STORAGE_MICROS_PER_ROW),
-                    micros <= TARGET_STORAGE_MICROS_PER_ROW);
-        }
-    }
-
-    private String perRow(long nanos, ToLongFunction<NodeReading> rows) {
-        long count = readings.growth(rows);
-        return count == 0 ? "no rows" : format("%.2f µs per row", nanos / 1e3 / count);
     }
 
     private void bytes(BenchTable table) {

@@ -9,7 +9,6 @@ import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.LoadRun;
 import io.openwit.gateway.access.Token;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -139,18 +138,15 @@ public final class TenantsBench implements AutoCloseable {
                 .connections(STEADY_CONNECTIONS)
                 .rowsPerSecond(STEADY_ROWS_PER_SECOND)
                 .duration(time);
+        long rows = node.runtime().acceptedRows(Signal.LOGS);
+        long stored = node.runtime().storedRows(STEADY_SIGNAL);
+        long began = System.nanoTime();
         try (BenchLoad load = new BenchLoad(options, Executors.newCachedThreadPool())) {
-            LoadRun steady = load.run();
-            long rows = node.runtime().acceptedRows(Signal.LOGS);
-            long stored = node.runtime().storedRows(STEADY_SIGNAL);
-            long began = System.nanoTime();
-            steady.start();
             List<Long> untilStored = watch();
             double seconds = (System.nanoTime() - began) / 1e9;
             double floodRowsPerSecond = (node.runtime().acceptedRows(Signal.LOGS) - rows) / seconds;
             double storedPerSecond = (node.runtime().storedRows(STEADY_SIGNAL) - stored) / seconds;
-            steady.await(LIMIT);
-            return new Result(steady.report(), storedPerSecond, untilStored, floodRowsPerSecond);
+            return new Result(load.finish(), storedPerSecond, untilStored, floodRowsPerSecond);
         } finally {
             if (flood != null) {
                 flood.destroyForcibly().waitFor();

@@ -1,18 +1,21 @@
 package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
+import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.telemetry.JvmReadings;
 import io.openwit.cli.bench.WalNode.Behind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
 public final class WalBench {
@@ -56,8 +59,6 @@ public final class WalBench {
         smallBatches(table);
         tenants(table);
         amounts(table);
-        new ReplayRate(directory, clocks, time.multipliedBy(5), progress).run(table);
-        new MetadataRate(directory, clocks, progress).run(table);
         if (backlogBytes > 0) {
             new StartTimes(directory, clocks, progress).run(table, backlogBytes);
         }
@@ -76,28 +77,18 @@ public final class WalBench {
         progress.accept(PRODUCERS + " producers of 1 KiB");
         directory.require(4 * GIB);
         Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
-        Producers producers = new Producers(PRODUCERS, clocks);
         int groupBytes;
         try (WalNode node = WalNode.open(directory.resolve("small"), Behind.PASSING, 3 * GIB, true, clocks)) {
             // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
             // answers.
-            producers.run(
-                    node.node(),
-                    number -> BenchBatches.anew(small, number, TenantId.DEFAULT),
-                    time.multipliedBy(3),
-                    1L << 24);
-            long allocated = node.bytesAllocatedByWriter();
+            node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(3), 1L << 24);
+            long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
             long forces = node.disk().appends.sum();
-            long cpu = ProcessCpu.nanos();
-            Producers.Result result = producers.run(
-                    node.node(),
-                    number -> BenchBatches.anew(small, number + (1L << 24), TenantId.DEFAULT),
-                    time.multipliedBy(2),
-                    Long.MAX_VALUE);
-            long cpuUsed = ProcessCpu.nanos() - cpu;
+            long cpu = (long) JvmReadings.cpuNanos();
+            Producers.Result result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE);
+            long cpuUsed = (long) JvmReadings.cpuNanos() - cpu;
             checkAnswered(result);
-            allocations.add(new Allocation(
-                    "2 rows", (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+            noteAllocation("2 rows", allocated, result);
             long groups = node.disk().appends.sum() - forces;
             groupBytes = (int) Math.min(DiskLimit.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskLimit.PAGE_BYTES;
             double forcesPerSecond = groups * 1e9 / result.nanos();
@@ -114,9 +105,8 @@ public final class WalBench {
                     "  CPU of this process, producers included",
                     format("%.1f us per acknowledgement", (cpuUsed / 1e3) / result.batches()));
         }
-        BenchDirectory.remove(directory.resolve("small"));
         // An answer waits for the rest of the previous group, and for its own group.
-        try (DiskLimit limit = DiskLimit.open(directory.resolve("limit"), clocks)) {
+        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"), clocks)) {
             DiskLimit.Result disk = limit.measure(groupBytes, time);
             table.add(
                     "  the disk by itself, with blocks of such a group's bytes",
@@ -124,7 +114,6 @@ public final class WalBench {
                             "%,.0f forces/s of %,d KiB, p50 %.2f ms",
                             disk.forcesPerSecond(), groupBytes >> 10, disk.force().p50Nanos() / 1e6));
         }
-        BenchDirectory.remove(directory.resolve("limit"));
     }
 
     /// Measures small requests of many tenants, which the gateway cannot combine into batches.
@@ -132,30 +121,17 @@ public final class WalBench {
         progress.accept(TENANT_ROWS + "-row requests of " + TENANTS + " tenants");
         directory.require(4 * GIB);
         Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
-        TenantId[] names = new TenantId[TENANTS];
-        for (int i = 0; i < TENANTS; i++) {
-            names[i] = new TenantId(format("tenant-%03d", i));
-        }
-        Producers producers = new Producers(PRODUCERS, clocks);
+        List<TenantId> names =
+                IntStream.range(0, TENANTS).mapToObj(i -> new TenantId(format("tenant-%03d", i))).toList();
         try (WalNode node = WalNode.open(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true, clocks)) {
-            producers.run(
-                    node.node(),
-                    number -> BenchBatches.anew(ten, number, names[(int) (number % TENANTS)]),
-                    time,
-                    TENANTS * 10L);
+            node.send(PRODUCERS, ten, names, time, TENANTS * 10L);
             node.awaitFollower(FOLLOWER_LIMIT);
-            long allocated = node.bytesAllocatedByWriter();
+            long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
             long batches = 20_000 * Math.max(1, time.toSeconds());
             long began = clocks.monotonicNanos();
-            Producers.Result result = producers.run(
-                    node.node(),
-                    number -> BenchBatches.anew(ten, number + (1L << 24), names[(int) (number % TENANTS)]),
-                    FOLLOWER_LIMIT,
-                    batches);
+            Producers.Result result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches);
             checkAnswered(result);
-            allocations.add(new Allocation(
-                    TENANT_ROWS + " rows, " + TENANTS + " tenants",
-                    (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+            noteAllocation(TENANT_ROWS + " rows, " + TENANTS + " tenants", allocated, result);
             boolean archived = node.awaitFollower(FOLLOWER_LIMIT);
             double archivedPerSecond = archived ? batches * 1e9 / (clocks.monotonicNanos() - began) : 0;
             table.add(
@@ -169,7 +145,6 @@ public final class WalBench {
                     ">= 5,000/s",
                     archivedPerSecond >= 5_000);
         }
-        BenchDirectory.remove(directory.resolve("tenants"));
     }
 
     /// Measures how many bytes are written for each byte received.
@@ -184,18 +159,11 @@ public final class WalBench {
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
             try (WalNode node = WalNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {
-                long allocated = node.bytesAllocatedByWriter();
-                Producers.Result result = new Producers(2, clocks)
-                        .run(
-                                node.node(),
-                                number -> BenchBatches.anew(batch, number, TenantId.DEFAULT),
-                                FOLLOWER_LIMIT,
-                                batches);
+                long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
+                Producers.Result result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches);
                 checkAnswered(result);
                 if (signal == Signal.LOGS) {
-                    allocations.add(new Allocation(
-                            format("%,d rows", BATCH_ROWS),
-                            (node.bytesAllocatedByWriter() - allocated) / (double) result.batches()));
+                    noteAllocation(format("%,d rows", BATCH_ROWS), allocated, result);
                 }
                 if (!node.awaitFollower(FOLLOWER_LIMIT)) {
                     throw CommandException.failed("the archive did not reach the end of the WAL within "
@@ -209,7 +177,6 @@ public final class WalBench {
                 sumReceived += received;
                 perSignal.add(format("%s %.2f", signal.label(), written / received));
             }
-            BenchDirectory.remove(directory.resolve("both"));
         }
         double share = sumWritten / sumReceived;
         table.add(
@@ -218,6 +185,11 @@ public final class WalBench {
                 "<= 0.6",
                 share <= 0.6);
         table.add("  first pre-writing, not included", format("%.2f", prewritten / sumReceived));
+    }
+
+    private void noteAllocation(String what, long before, Producers.Result result) {
+        double bytes = LinuxProcess.allocatedBy(WalNode.WRITER) - before;
+        allocations.add(new Allocation(what, bytes / result.batches()));
     }
 
     static void checkAnswered(Producers.Result result) throws CommandException {

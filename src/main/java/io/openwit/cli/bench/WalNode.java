@@ -1,10 +1,11 @@
 package io.openwit.cli.bench;
 
-import com.sun.management.ThreadMXBean;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Loops;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
@@ -16,12 +17,11 @@ import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -32,18 +32,21 @@ public final class WalNode implements AutoCloseable {
 
     private static final int DEDUP_ROWS = 1 << 23;
     private static final int DEDUP_REQUESTS = 1 << 22;
+    static final List<TenantId> ONE_TENANT = List.of(TenantId.DEFAULT);
+    static final String WRITER = "wal-writer";
     private static final NodeId NODE = new NodeId("bench");
     private static final Duration STOP_LIMIT = Duration.ofMinutes(1);
     private static final long QUEUE_BYTES = 32L << 20;
     private static final long PASS_NANOS = 50_000_000;
-    private static final long LOOK_MILLIS = 2;
 
-    private final MeteredDisk disk;
-    private final Loops loops;
+    private final MeteredDisk disk = new MeteredDisk();
+    private final Path directory;
+    private final Clocks clocks;
+    private final Loops.Group loops;
     private final IngestNode node;
     private final Follower follower;
     private final @Nullable Archive archive;
-    private final WriterThread writer;
+    private long runs;
 
     /// The follower of the WAL.
     public enum Behind {
@@ -53,29 +56,6 @@ public final class WalNode implements AutoCloseable {
         STANDING,
         /// The follower is the archive.
         ARCHIVING
-    }
-
-    /// Remembers its thread, so that the thread's allocations can be read.
-    private static final class WriterThread implements Stepper {
-        private final Stepper writeLoop;
-        private volatile long id;
-
-        private WriterThread(Stepper writeLoop) {
-            this.writeLoop = writeLoop;
-        }
-
-        @Override
-        public boolean step() {
-            if (id == 0) {
-                id = Thread.currentThread().threadId();
-            }
-            return writeLoop.step();
-        }
-
-        @Override
-        public void awaitWork(long maxNanos) {
-            writeLoop.awaitWork(maxNanos);
-        }
     }
 
     /// Stands for storage that is never behind, so that the WAL can recycle every segment.
@@ -105,7 +85,12 @@ public final class WalNode implements AutoCloseable {
     /// @param dedup whether duplicates are searched for, in windows of the default size
     public static WalNode open(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks)
             throws IOException {
-        MeteredDisk disk = new MeteredDisk();
+        return new WalNode(directory, behind, maxBytes, dedup, clocks);
+    }
+
+    private WalNode(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks) throws IOException {
+        this.directory = directory;
+        this.clocks = clocks;
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         IngestConfig config = new IngestConfig(
                 directory,
@@ -123,24 +108,9 @@ public final class WalNode implements AutoCloseable {
                 QUEUE_BYTES,
                 IngestConfig.MAX_TAIL_BYTES);
         SplittableRandom random = new SplittableRandom(clocks.wallNanos());
-        IngestNode node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
-        return new WalNode(directory, behind, disk, node, clocks, random, telemetry);
-    }
-
-    private WalNode(
-            Path directory,
-            Behind behind,
-            MeteredDisk disk,
-            IngestNode node,
-            Clocks clocks,
-            SplittableRandom random,
-            Telemetry telemetry)
-            throws IOException {
-        this.disk = disk;
-        this.node = node;
-        loops = new Loops(telemetry, Duration.ofSeconds(1));
+        node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
+        loops = new Loops(telemetry, Duration.ofSeconds(1)).group(() -> STOP_LIMIT);
         follower = node.wal().follower("bench", true);
-        writer = new WriterThread(node.writeLoop());
         archive = behind == Behind.ARCHIVING
                 ? new Archive(
                         ArchiveConfig.at(directory.resolve("archive"), Long.MAX_VALUE),
@@ -150,7 +120,7 @@ public final class WalNode implements AutoCloseable {
                         random,
                         telemetry)
                 : null;
-        loops.start("wal-writer", writer);
+        loops.start(WRITER, node.writeLoop());
         loops.start("wal-keeper", node.keeper());
         loops.start("wal-watch", node.queueWatch());
         if (archive != null) {
@@ -168,11 +138,13 @@ public final class WalNode implements AutoCloseable {
         return disk;
     }
 
-    /// Bytes that the WAL writer's thread has allocated on the heap since its start.
-    long bytesAllocatedByWriter() {
-        long thread = writer.id;
-        // On a busy machine the thread may not have started yet.
-        return thread == 0 ? 0 : ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getThreadAllocatedBytes(thread);
+    /// Sends copies of a batch that no dedup window knows, until the time is up or all are sent. Tenants take turns.
+    Producers.Result send(int producers, Batch like, List<TenantId> tenants, Duration time, long maxBatches)
+            throws InterruptedException {
+        long salt = runs++ << 32;
+        return new Producers(producers, clocks).run(
+                node, number -> BenchBatches.anew(like, salt + number, tenants.get((int) (number % tenants.size()))),
+                time, maxBatches);
     }
 
     /// Bytes of the WAL that the follower has not processed yet.
@@ -184,14 +156,7 @@ public final class WalNode implements AutoCloseable {
     ///
     /// @return whether it did so in time
     boolean awaitFollower(Duration limit) throws InterruptedException {
-        long end = System.nanoTime() + limit.toNanos();
-        while (lagBytes() > 0) {
-            if (System.nanoTime() - end >= 0) {
-                return false;
-            }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-        }
-        return true;
+        return WholeNode.await(() -> lagBytes() <= 0, limit);
     }
 
     /// Ends the threads and releases the directory. Everything else stays as a killed process leaves it.
@@ -201,16 +166,12 @@ public final class WalNode implements AutoCloseable {
     }
 
     private void stopLoops() {
-        boolean ended = loops.stop("archive", STOP_LIMIT)
-                & loops.stop("passing", STOP_LIMIT)
-                & loops.stop("wal-keeper", STOP_LIMIT)
-                & loops.stop("wal-watch", STOP_LIMIT)
-                & loops.stop("wal-writer", STOP_LIMIT);
-        if (!ended) {
+        if (!loops.stop()) {
             throw new IllegalStateException("a thread of the WAL did not end within " + STOP_LIMIT.toSeconds() + " s");
         }
     }
 
+    /// Stops the node, and removes its directory.
     @Override
     public void close() throws IOException {
         node.stopAdmission();
@@ -219,5 +180,6 @@ public final class WalNode implements AutoCloseable {
             archive.close();
         }
         node.close();
+        BenchDirectory.remove(directory);
     }
 }

@@ -20,24 +20,28 @@ import java.util.function.BooleanSupplier;
 
 /// A whole node in this process, on free ports. A benchmark starts it, sends load to its doors, and waits for its
 /// followers.
-final class WholeNode implements AutoCloseable {
+public final class WholeNode implements AutoCloseable {
     private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
-    private static final long LOOK_MILLIS = 20;
+    private static final long LOOK_MILLIS = 5;
 
     private final Config config;
     private final NodeRuntime runtime;
 
     /// @param settings as `KEY=VALUE`; they cannot change the node's ID, data directory or ports
-    WholeNode(Path dataDirectory, List<String> settings) throws ConfigException {
+    public WholeNode(Path dataDirectory, List<String> settings) throws ConfigException {
+        this("bench", dataDirectory, 0, settings);
+    }
+
+    public WholeNode(String id, Path dataDirectory, int adminPort, List<String> settings) throws ConfigException {
         List<String> all = new ArrayList<>(settings);
         all.addAll(List.of(
-                "node.id=bench",
+                "node.id=" + id,
                 "node.data_dir=" + dataDirectory,
                 "ingestion.grpc.port=0",
                 "ingestion.http.port=0",
                 "ingest_node.port=0",
                 "storage_node.flight.bind_addr=127.0.0.1:0",
-                "admin.port=0"));
+                "admin.port=" + adminPort));
         config = ConfigRules.read(Optional.empty(), all, Optional.empty(), System::getenv);
         runtime = new NodeRuntime(config, ExitCode::poisoned);
     }
@@ -51,12 +55,12 @@ final class WholeNode implements AutoCloseable {
         return config;
     }
 
-    NodeRuntime runtime() {
+    public NodeRuntime runtime() {
         return runtime;
     }
 
     /// Begins the options of a [BenchLoad] to the HTTP or gRPC door of the started node.
-    LoadOptions.Builder loadOver(Protocol protocol) {
+    public LoadOptions.Builder loadOver(Protocol protocol) {
         return LoadOptions.to(target(protocol), protocol);
     }
 

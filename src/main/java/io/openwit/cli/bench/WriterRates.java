@@ -1,10 +1,10 @@
 package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
+import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.WalNode.Behind;
 import io.openwit.cli.load.Latency;
@@ -62,7 +62,7 @@ final class WriterRates {
         Latency small;
         double smallForces;
         Producers producers = new Producers(PRODUCERS, clocks);
-        try (DiskLimit limit = DiskLimit.open(directory.resolve("limit"), clocks);
+        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"), clocks);
                 WalNode normal =
                         WalNode.open(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false, clocks);
                 WalNode judging =
@@ -70,11 +70,7 @@ final class WriterRates {
             progress.accept("warming up");
             limit.measure(DiskLimit.MAX_BLOCK_BYTES, time);
             producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
-            producers.run(
-                    judging.node(),
-                    number -> BenchBatches.anew(judged, number, TenantId.DEFAULT),
-                    time,
-                    Long.MAX_VALUE);
+            judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
             for (int round = 1; round <= ROUNDS; round++) {
                 progress.accept("groups of 1 MiB, round " + round + " of " + ROUNDS);
                 double most = limit.measure(DiskLimit.MAX_BLOCK_BYTES, time).bytesPerSecond();
@@ -82,12 +78,7 @@ final class WriterRates {
                 Producers.Result result = producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
                 WalBench.checkAnswered(result);
                 groupBytes = result.bytes() / (double) (normal.disk().appends.sum() - forces);
-                long salt = (long) round << 32;
-                Producers.Result withVerdicts = producers.run(
-                        judging.node(),
-                        number -> BenchBatches.anew(judged, number + salt, TenantId.DEFAULT),
-                        time,
-                        Long.MAX_VALUE);
+                Producers.Result withVerdicts = judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
                 double backlog = backlog(producers, large);
                 limits.add(most);
                 rates.add(result.bytesPerSecond());
@@ -118,9 +109,6 @@ final class WriterRates {
                                 ", %,.1f M rows/s", median(judgedRates) / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6));
         table.add("WAL writer with a backlog, nothing recycled", rate(backlogRates));
         table.add("  against its normal rate", share(ofNormal), ">= 60 %", median(ofNormal) >= 0.6);
-        BenchDirectory.remove(directory.resolve("limit"));
-        BenchDirectory.remove(directory.resolve("normal"));
-        BenchDirectory.remove(directory.resolve("judging"));
     }
 
     private double backlog(Producers producers, Batch large)
@@ -133,7 +121,6 @@ final class WriterRates {
             result = producers.run(node.node(), number -> large, time, most);
         }
         WalBench.checkAnswered(result);
-        BenchDirectory.remove(path);
         return result.bytesPerSecond();
     }
 

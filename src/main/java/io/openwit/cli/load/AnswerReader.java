@@ -1,13 +1,12 @@
 package io.openwit.cli.load;
 
-import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
-import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
-
 import com.google.protobuf.Any;
-import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.rpc.RetryInfo;
 import java.io.IOException;
+import java.util.List;
 
 /// Reads what an OTLP server answers in protobuf: export responses and `google.rpc.Status`. Unknown fields are skipped.
 final class AnswerReader {
@@ -17,10 +16,6 @@ final class AnswerReader {
     /// @param retryDelayNanos of the first RetryInfo; -1 if there is none
     record Status(String message, long retryDelayNanos) {}
 
-    private static final int FIRST_MESSAGE = 1 << 3 | WIRETYPE_LENGTH_DELIMITED;
-    private static final int FIRST_NUMBER = 1 << 3 | WIRETYPE_VARINT;
-    private static final int SECOND_TEXT = 2 << 3 | WIRETYPE_LENGTH_DELIMITED;
-
     private AnswerReader() {}
 
     /// Reads an export response. Those of the three signals have the same field numbers:
@@ -28,29 +23,12 @@ final class AnswerReader {
     ///
     /// @throws IOException the bytes are not an export response
     static PartialSuccess exportResponse(byte[] bytes) throws IOException {
-        PartialSuccess partial = new PartialSuccess(0, "");
-        CodedInputStream in = CodedInputStream.newInstance(bytes);
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            if (tag == FIRST_MESSAGE) {
-                partial = partialSuccess(CodedInputStream.newInstance(in.readByteArray()));
-            } else {
-                in.skipField(tag);
-            }
-        }
-        return partial;
-    }
-
-    private static PartialSuccess partialSuccess(CodedInputStream in) throws IOException {
-        long rejected = 0;
-        String message = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case FIRST_NUMBER -> rejected = in.readInt64();
-                case SECOND_TEXT -> message = in.readString();
-                default -> in.skipField(tag);
-            }
-        }
-        return new PartialSuccess(rejected, message);
+        List<ByteString> parts = UnknownFieldSet.parseFrom(bytes).getField(1).getLengthDelimitedList();
+        UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
+        List<Long> counts = partial.getField(1).getVarintList();
+        List<ByteString> messages = partial.getField(2).getLengthDelimitedList();
+        return new PartialSuccess(
+                counts.isEmpty() ? 0 : counts.getLast(), messages.isEmpty() ? "" : messages.getLast().toStringUtf8());
     }
 
     /// @throws IOException the bytes are not a status, or its delay is out of bounds

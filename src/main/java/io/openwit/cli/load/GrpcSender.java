@@ -18,7 +18,6 @@ import io.grpc.netty.NettySslContextChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.openwit.base.model.GrpcMethod;
-import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.tls.ClientTls;
@@ -30,7 +29,6 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -46,7 +44,6 @@ public final class GrpcSender implements Sender {
             Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
-    private static final Map<Signal, MethodDescriptor<Bytes, byte[]>> METHODS = methods();
 
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
@@ -66,32 +63,17 @@ public final class GrpcSender implements Sender {
                 .build();
     }
 
-    private static Map<Signal, MethodDescriptor<Bytes, byte[]>> methods() {
-        Map<Signal, MethodDescriptor<Bytes, byte[]>> methods = new EnumMap<>(Signal.class);
-        for (Signal signal : Signal.values()) {
-            methods.put(signal, MethodDescriptor.<Bytes, byte[]>newBuilder()
-                    .setType(MethodDescriptor.MethodType.UNARY)
-                    .setFullMethodName(GrpcMethod.export(signal).fullName())
-                    .setRequestMarshaller(new BytesMarshaller())
-                    .setResponseMarshaller(new AnswerMarshaller())
-                    .build());
-        }
-        return methods;
-    }
-
     @Override
     public Answer send(Export request, long timeoutNanos) throws InterruptedException {
-        MethodDescriptor<Bytes, byte[]> method = METHODS.get(request.signal());
-        if (method == null) {
-            throw new IllegalStateException("no method for " + request.signal());
-        }
-        ByteBuffer body = request.body();
-        Bytes bytes = new Bytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(new Unchanged(), new Unchanged())
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(GrpcMethod.export(request.signal()).fullName())
+                .build();
         byte[] response;
         try {
             CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, NANOSECONDS)
                     .withCompression(request.gzip() ? "gzip" : null);
-            response = ClientCalls.blockingUnaryCall(callsFor(request), method, options, bytes);
+            response = ClientCalls.blockingUnaryCall(callsFor(request), method, options, request.body()).array();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("the request was abandoned");
@@ -145,24 +127,10 @@ public final class GrpcSender implements Sender {
         channel.shutdownNow();
     }
 
-    private record Bytes(byte[] array, int offset, int length) {}
-
-    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<Bytes> {
-        @Override
-        public InputStream stream(Bytes value) {
-            return new BytesStream(value);
-        }
-
-        @Override
-        public Bytes parse(InputStream stream) {
-            throw new UnsupportedOperationException("a client does not read requests");
-        }
-    }
-
     /// Tells gRPC its length, and copies its bytes once.
     private static final class BytesStream extends ByteArrayInputStream implements Drainable, KnownLength {
-        BytesStream(Bytes bytes) {
-            super(bytes.array, bytes.offset, bytes.length);
+        BytesStream(ByteBuffer bytes) {
+            super(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
         }
 
         @Override
@@ -171,16 +139,16 @@ public final class GrpcSender implements Sender {
         }
     }
 
-    private static final class AnswerMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+    private static final class Unchanged implements MethodDescriptor.Marshaller<ByteBuffer> {
         @Override
-        public InputStream stream(byte[] value) {
-            throw new UnsupportedOperationException("a client does not write responses");
+        public InputStream stream(ByteBuffer request) {
+            return new BytesStream(request);
         }
 
         @Override
-        public byte[] parse(InputStream stream) {
-            try (stream) {
-                return stream.readAllBytes();
+        public ByteBuffer parse(InputStream response) {
+            try (response) {
+                return ByteBuffer.wrap(response.readAllBytes());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -1,10 +1,9 @@
 package io.openwit.cli.load;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import java.lang.management.ManagementFactory;
+import io.openwit.base.telemetry.JvmReadings;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,7 +90,7 @@ public final class LoadRun implements AutoCloseable {
         for (Signal signal : options.signals()) {
             tallies.put(signal, new SignalTally(options.rowsPerRequest()));
         }
-        cpuStart = processCpuNanos();
+        cpuStart = (long) JvmReadings.cpuNanos();
         startedNanos = clocks.monotonicNanos();
         startedWallNanos = clocks.wallNanos();
     }
@@ -232,7 +231,7 @@ public final class LoadRun implements AutoCloseable {
                 over,
                 Instant.ofEpochSecond(startedWallNanos / 1_000_000_000, startedWallNanos % 1_000_000_000),
                 elapsed(),
-                Duration.ofNanos((over ? cpuFinished : processCpuNanos()) - cpuStart),
+                Duration.ofNanos((over ? cpuFinished : (long) JvmReadings.cpuNanos()) - cpuStart),
                 latencies.snapshot(),
                 signals,
                 Objects.requireNonNullElse(firstRefusal.get(), ""),
@@ -257,11 +256,7 @@ public final class LoadRun implements AutoCloseable {
     }
 
     private SignalTally tally(Signal signal) {
-        SignalTally tally = tallies.get(signal);
-        if (tally == null) {
-            throw new IllegalStateException("not a signal of this run: " + signal);
-        }
-        return tally;
+        return Objects.requireNonNull(tallies.get(signal));
     }
 
     private void laneEnded() {
@@ -278,7 +273,7 @@ public final class LoadRun implements AutoCloseable {
 
     private void finish() {
         finishedNanos = clocks.monotonicNanos();
-        cpuFinished = processCpuNanos();
+        cpuFinished = (long) JvmReadings.cpuNanos();
         finished.countDown();
     }
 
@@ -304,10 +299,6 @@ public final class LoadRun implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-    }
-
-    private static long processCpuNanos() {
-        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
     }
 
     /// Takes one request after the other, and sends each until it has a result.
@@ -346,7 +337,7 @@ public final class LoadRun implements AutoCloseable {
         private boolean nextRequest() throws InterruptedException {
             long number = nextRequest.getAndIncrement();
             long inSignal = number / options.signals().size();
-            if (number >= options.maxRequests() || inSignal >= RowFates.MAX_REQUESTS) {
+            if (number >= options.maxRequests() || inSignal >= SignalTally.MAX_REQUESTS) {
                 return false;
             }
             long due = options.rowsPerSecond() > 0

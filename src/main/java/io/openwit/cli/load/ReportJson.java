@@ -59,39 +59,25 @@ final class ReportJson {
     }
 
     private void counts(LoadCounts counts) throws IOException {
-        count("requests_sent", counts.requestsSent());
-        out.append(", ");
+        out.append("\"requests_sent\": " + counts.requestsSent());
         count("requests_acknowledged", counts.requestsAcknowledged());
-        out.append(", ");
         count("requests_refused", counts.requestsRefused());
-        out.append(", ");
         count("requests_unacknowledged", counts.requestsUnacknowledged());
-        out.append(", ");
         count("requests_throttled", counts.requestsThrottled());
-        out.append(", ");
         count("requests_retried", counts.requestsRetried());
-        out.append(", ");
         count("duplicate_requests", counts.duplicateRequests());
-        out.append(", ");
         count("rows_sent", counts.rowsSent());
-        out.append(", ");
         count("rows_acknowledged", counts.rowsAcknowledged());
-        out.append(", ");
         count("rows_rejected", counts.rowsRejected());
-        out.append(", ");
         count("rows_refused", counts.rowsRefused());
-        out.append(", ");
         count("rows_unacknowledged", counts.rowsUnacknowledged());
-        out.append(", ");
         count("duplicate_rows", counts.duplicateRows());
-        out.append(", ");
         count("bytes_acknowledged", counts.bytesAcknowledged());
-        out.append(", ");
         count("bytes_sent", counts.bytesSent());
     }
 
     private void count(String name, long value) throws IOException {
-        out.append('"').append(name).append("\": ").append(Long.toString(value));
+        out.append(", \"").append(name).append("\": ").append(Long.toString(value));
     }
 
     private void ranges(String name, List<RowRange> ranges) throws IOException {

@@ -1,87 +1,86 @@
 package io.openwit.cli.load;
 
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The running counts of one signal. Thread-safe. The counts of a request change one after another, so a reader may see
-/// only some of the changes.
+/// The result of each request of one signal, and their counts. It takes one bit for each request and result, so hours
+/// of load take a few megabytes. Protected by its own monitor.
+///
+/// Requests are numbered from 0, and all have the same number of rows. So the rows of request `n` begin at `n x rows`.
 final class SignalTally {
+    /// Limits the requests of one signal. A run ends when it is reached.
+    static final int MAX_REQUESTS = Integer.MAX_VALUE - 64;
+
     final AtomicLong requestsThrottled = new AtomicLong();
     final AtomicLong requestsRetried = new AtomicLong();
     final AtomicLong bytesSent = new AtomicLong();
 
     private final int rowsPerRequest;
-    private final RowFates fates;
-    private final AtomicLong requestsBegun = new AtomicLong();
-    private final AtomicLong requestsAcknowledged = new AtomicLong();
-    private final AtomicLong requestsRefused = new AtomicLong();
-    private final AtomicLong rowsRejected = new AtomicLong();
-    private final AtomicLong duplicateRequests = new AtomicLong();
-    private final AtomicLong bytesAcknowledged = new AtomicLong();
+    private final BitSet begun = new BitSet();
+    private final BitSet acknowledged = new BitSet();
+    private final BitSet partlyAcknowledged = new BitSet();
+    private final BitSet refused = new BitSet();
+    private long rowsRejected;
+    private long duplicates;
+    private long bytesAcknowledged;
 
     SignalTally(int rowsPerRequest) {
         this.rowsPerRequest = rowsPerRequest;
-        fates = new RowFates(rowsPerRequest);
     }
 
-    void begun(int request) {
-        fates.begun(request);
-        requestsBegun.incrementAndGet();
+    synchronized void begun(int request) {
+        begun.set(request);
     }
 
     /// @param rejected rows of the request that the server rejected
-    void acknowledged(int request, long rejected, int bytes) {
-        if (rejected > 0) {
-            fates.partlyAcknowledged(request);
-            rowsRejected.addAndGet(Math.min(rejected, rowsPerRequest));
-        } else {
-            fates.acknowledged(request);
-        }
-        bytesAcknowledged.addAndGet(bytes);
-        requestsAcknowledged.incrementAndGet();
+    synchronized void acknowledged(int request, long rejected, int bytes) {
+        (rejected > 0 ? partlyAcknowledged : acknowledged).set(request);
+        rowsRejected += Math.clamp(rejected, 0, rowsPerRequest);
+        bytesAcknowledged += bytes;
     }
 
-    void refused(int request) {
-        fates.refused(request);
-        requestsRefused.incrementAndGet();
+    synchronized void refused(int request) {
+        refused.set(request);
     }
 
-    void duplicateAcknowledged() {
-        duplicateRequests.incrementAndGet();
+    synchronized void duplicateAcknowledged() {
+        duplicates++;
     }
 
-    LoadCounts counts() {
-        // Reads the results before the starts, so that the difference is never negative.
-        long acknowledged = requestsAcknowledged.get();
-        long rejectedRows = rowsRejected.get();
-        long refused = requestsRefused.get();
-        long duplicates = duplicateRequests.get();
-        long begun = requestsBegun.get();
-        long unacknowledged = begun - acknowledged - refused;
+    synchronized LoadCounts counts() {
+        long sent = begun.cardinality();
+        long taken = (long) acknowledged.cardinality() + partlyAcknowledged.cardinality();
+        long failed = refused.cardinality();
+        long open = sent - taken - failed;
         return new LoadCounts(
-                begun,
-                acknowledged,
-                refused,
-                unacknowledged,
-                requestsThrottled.get(),
-                requestsRetried.get(),
-                duplicates,
-                begun * rowsPerRequest,
-                acknowledged * rowsPerRequest - rejectedRows,
-                rejectedRows,
-                refused * rowsPerRequest,
-                unacknowledged * rowsPerRequest,
+                sent, taken, failed, open, requestsThrottled.get(), requestsRetried.get(), duplicates,
+                sent * rowsPerRequest,
+                taken * rowsPerRequest - rowsRejected,
+                rowsRejected,
+                failed * rowsPerRequest,
+                open * rowsPerRequest,
                 duplicates * rowsPerRequest,
-                bytesAcknowledged.get(),
+                bytesAcknowledged,
                 bytesSent.get());
     }
 
-    LoadReport.SignalReport report() {
-        RowFates.Ranges ranges = fates.ranges();
+    synchronized LoadReport.SignalReport report() {
+        BitSet unknown = (BitSet) begun.clone();
+        List.of(acknowledged, partlyAcknowledged, refused).forEach(unknown::andNot);
         return new LoadReport.SignalReport(
-                counts(),
-                ranges.acknowledged(),
-                ranges.partlyAcknowledged(),
-                ranges.refused(),
-                ranges.unacknowledged());
+                counts(), rows(acknowledged), rows(partlyAcknowledged), rows(refused), rows(unknown));
+    }
+
+    private List<RowRange> rows(BitSet requests) {
+        List<RowRange> ranges = new ArrayList<>();
+        int first = requests.nextSetBit(0);
+        while (first >= 0) {
+            int behind = requests.nextClearBit(first);
+            ranges.add(new RowRange((long) first * rowsPerRequest, (long) behind * rowsPerRequest - 1));
+            first = requests.nextSetBit(behind);
+        }
+        return List.copyOf(ranges);
     }
 }

@@ -13,7 +13,6 @@ import java.util.regex.Pattern;
 public final class ContainerMemory {
     private static final Path MACHINE = Path.of("/proc/meminfo");
     private static final Pattern TOTAL = Pattern.compile("MemTotal: *([0-9]+) kB");
-    private static final Pattern AVAILABLE = Pattern.compile("MemAvailable: *([0-9]+) kB");
 
     private ContainerMemory() {}
 
@@ -21,17 +20,12 @@ public final class ContainerMemory {
     /// and the machine's memory.
     public static OptionalLong limitBytes() {
         long available = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-        return available < machineBytes(TOTAL) ? OptionalLong.of(available) : OptionalLong.empty();
+        return available < machineBytes() ? OptionalLong.of(available) : OptionalLong.empty();
     }
 
-    /// The memory of the machine that a further process can take, whatever the limit; 0 if that is unknown.
-    public static long availableBytes() {
-        return machineBytes(AVAILABLE);
-    }
-
-    private static long machineBytes(Pattern line) {
+    private static long machineBytes() {
         try {
-            Matcher found = line.matcher(Files.readString(MACHINE));
+            Matcher found = TOTAL.matcher(Files.readString(MACHINE));
             return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
         } catch (IOException _) {
             return 0; // not Linux, so there are no control groups

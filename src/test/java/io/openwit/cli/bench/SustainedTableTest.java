@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.openwit.base.model.Signal;
-import io.openwit.cli.bench.ThreadShares.ThreadKind;
 import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -51,7 +50,7 @@ class SustainedTableTest {
                 new Latency(1_000_000, 2_000_000, 3_000_000, 4_000_000),
                 Map.of(Signal.LOGS, new SignalReport(counts, List.of(), List.of(), List.of(), List.of())), "", trouble);
         StringWriter out = new StringWriter();
-        new SustainedTable(new SteadyLoad(rate, 1), readings, Map.of(ThreadKind.STORAGE, 6_000_000_000L), load, true)
+        new SustainedTable(new SteadyLoad(rate, 1), readings, load, true)
                 .table()
                 .print(new PrintWriter(out));
         return out.toString();
@@ -67,7 +66,6 @@ class SustainedTableTest {
                 .containsPattern("backlog.* flat +reached")
                 .containsPattern("storage writes per byte of OTLP +0.40 bytes +0.6 +reached")
                 .containsPattern("CPU of node and load +5.00 µs per row")
-                .containsPattern("CPU of storage for a row in Parquet files +1.0. µs +3 µs +reached")
                 .containsPattern("Parquet files, at most +24\\n")
                 .containsPattern("time from a landing file to Parquet, at most +3.0 s")
                 .doesNotContain("refused");

@@ -1,8 +1,11 @@
-package io.openwit.cli.bench;
+package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.AnsweringEndpoint;
+import io.openwit.cli.bench.BenchLoad;
+import io.openwit.cli.bench.WholeNode;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
@@ -10,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
@@ -22,15 +24,15 @@ import java.util.stream.Stream;
 /// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
 ///
 /// Source: JEP 483 and JEP 515.
-public final class TrainingRun {
+final class TrainingRun {
     private static final Logger LOG = Logger.getLogger(TrainingRun.class.getName());
 
-    /// Generous, because a training in the background gets only the processor time that is left.
+    /// Generous, because the machine may be busy.
     private static final Duration ROUND_LIMIT = Duration.ofMinutes(5);
 
     /// Compression would take longer than writing the rows, and is native code that needs no training.
     private static final String OUTPUT =
-            "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:%d', protocol: grpc, compression: none}}]";
+            "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:%s', protocol: grpc, compression: none}}]";
 
     private static final List<TenantId> TENANTS =
             IntStream.range(0, 4).mapToObj(number -> new TenantId("tenant" + number)).toList();
@@ -55,13 +57,13 @@ public final class TrainingRun {
     /// @param directory for the data of the nodes; the caller deletes it
     /// @param commands runs commands against the admin port with this URL
     /// @throws CommandException a node did not take all rows
-    public static void run(Path directory, Consumer<String> commands)
+    static void run(Path directory, Consumer<String> commands)
             throws CommandException, ConfigException, IOException, InterruptedException {
         try (AnsweringEndpoint endpoint = new AnsweringEndpoint();
                 WholeNode node = node(
                         directory.resolve("flight"),
                         "handoff.flight.endpoint=grpc://127.0.0.1:" + endpoint.port(),
-                        BenchTable.format(OUTPUT, endpoint.port()))) {
+                        OUTPUT.formatted(endpoint.port()))) {
             train(node, TO_FLIGHT);
         }
         try (WholeNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
@@ -93,8 +95,6 @@ public final class TrainingRun {
 
     private static void send(WholeNode node, Round round) throws CommandException, InterruptedException {
         try (BenchLoad http = load(node, Protocol.HTTP, round); BenchLoad grpc = load(node, Protocol.GRPC, round)) {
-            http.run().start();
-            grpc.run().start();
             awaitAcknowledged(http, round);
             awaitAcknowledged(grpc, round);
         }
@@ -107,15 +107,14 @@ public final class TrainingRun {
                 .connections(round.connections())
                 .duration(ROUND_LIMIT);
         round.more().accept(options);
-        return new BenchLoad(options, Executors.newVirtualThreadPerTaskExecutor());
+        return new BenchLoad(options);
     }
 
     private static void awaitAcknowledged(BenchLoad load, Round round) throws CommandException, InterruptedException {
-        load.run().await(ROUND_LIMIT);
-        long rows = load.run().progress().counts().rowsAcknowledged();
-        LOG.info("round ended: rows=" + rows + " seconds=" + load.run().progress().elapsed().toMillis() / 1e3);
+        LoadReport report = load.finish();
+        long rows = report.total().rowsAcknowledged();
+        LOG.info("round ended: rows=" + rows + " seconds=" + report.elapsed().toMillis() / 1e3);
         if (rows < (long) round.rowsPerRequest() * round.requests()) {
-            LoadReport report = load.run().report();
             throw CommandException.failed(
                     "the node of the training took only " + rows + " rows: " + report.firstRefusal()
                             + report.lastTrouble());
