@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.follower.archive.ArchiveDamage;
+import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.bucket.BucketReader;
 import java.io.PrintWriter;
 
@@ -27,6 +28,6 @@ final class ArchiveDamages {
 
     private void print(String name, long offset, long rows, String what) {
         count++;
-        err.println("damaged: " + name + " at " + offset + (rows < 0 ? "" : ", " + rows + " rows lost") + ": " + what);
+        err.println("damaged: " + ArchiveRestore.lineOf(name, offset, rows, what));
     }
 }

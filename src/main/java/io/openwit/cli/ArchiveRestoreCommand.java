@@ -10,7 +10,6 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
@@ -18,17 +17,17 @@ import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.RestoreShare;
 import io.openwit.follower.archive.bucket.BucketReader;
 import io.openwit.follower.archive.bucket.BucketRestore;
-import io.openwit.follower.handoff.AnsweredBatches;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.OutputResender;
-import io.openwit.follower.handoff.Resender;
-import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputRestore;
+import io.openwit.follower.output.OutputRestore.Request;
+import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Counts;
+import io.openwit.follower.resend.Target;
 import io.openwit.wal.LostSectors;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -37,7 +36,6 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -118,69 +116,24 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
-
-    /// Prints what happens.
-    private final class Printer implements ArchiveRestore.Listener {
-        private final PrintWriter out = spec.commandLine().getOut();
-        private final PrintWriter err = spec.commandLine().getErr();
-        private final ArchiveDamages damages = new ArchiveDamages(err);
-        private final ProgressBar bar;
-        private final SendingProgress progress;
-        private final Path answers;
-
-        Printer(Path usualState, ProgressBar bar) {
-            this.bar = bar;
-            progress = new SendingProgress(clocks, bar);
-            answers = state != null ? state : usualState;
-        }
-
-        @Override
-        public void resumed(long batches) {
-            out.println("continuing: " + batches + " batches were answered before (" + answers + ")");
-        }
-
-        @Override
-        public void damaged(ArchiveDamage damage) {
-            damages.print(damage);
-        }
-
-        @Override
-        public void refused(String why) {
-            err.println("refused: " + why);
-        }
-
-        @Override
-        public void sent(ArchiveRestore.Counts counts) {
-            progress.show(
-                    out, counts.answered() + counts.answeredBefore(), counts.batches(), counts.rows(), counts.bytes());
-        }
-
-        @Override
-        public void passed(Archived batch) {
-            bar.add(batch.rows());
-        }
-
-        void printSum(ArchiveRestore.Counts counts, String ending) {
-            out.printf(
-                    Locale.ROOT, "%d batches: %d answered, %d answered before, %d refused, %d damaged%s%n",
-                    counts.batches(), counts.answered(), counts.answeredBefore(), counts.refused(), counts.damaged(),
-                    ending);
-        }
-    }
+    private final Disk disk = new LostSectors(new FileDisk());
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         ArchiveSelection selection =
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
         Optional<OutputConfig> output = outputOptions.read(spec, archiveOptions.isBucket(), "--gaps", "--all-rows");
-        Disk disk = new LostSectors(new FileDisk());
         try (ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, "restoring", Unit.ROWS)) {
+            ResendReport report = new ResendReport(ResendReport.Source.ARCHIVE, spec.commandLine(), Optional.of(bar));
+            Optional<Request> request = output.map(config -> new Request(config, selection, allRows, gaps));
+            boolean hasEverything;
             if (archiveOptions.isBucket()) {
-                return fromBucket(disk, output, selection, bar) ? ExitCode.DONE : ExitCode.FAILED;
+                hasEverything = fromBucket(request, selection, report);
+            } else if (request.isPresent()) {
+                hasEverything = toOutput(open(selection, bar), request.get(), report);
+            } else {
+                hasEverything = toStorage(config(), open(selection, bar), selection, report);
             }
-            boolean hasEverything = output.isPresent()
-                    ? toOutput(disk, output.get(), selection, bar)
-                    : toStorage(disk, selection, bar);
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
             throw CommandException.failed(
@@ -188,7 +141,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private ArchiveReader open(Disk disk, ArchiveSelection selection, ProgressBar bar)
+    private ArchiveReader open(ArchiveSelection selection, ProgressBar bar)
             throws CommandException, IOException {
         ArchiveReader reader = archiveOptions.open(disk);
         bar.expect(() -> reader.sum(
@@ -196,9 +149,13 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         return reader;
     }
 
+    private Path stateOr(Path usual) {
+        return state != null ? state : usual;
+    }
+
     // --- from a bucket
 
-    private boolean fromBucket(Disk disk, Optional<OutputConfig> output, ArchiveSelection selection, ProgressBar bar)
+    private boolean fromBucket(Optional<Request> request, ArchiveSelection selection, ResendReport report)
             throws CommandException, ConfigException, IOException, InterruptedException {
         if (gaps) {
             throw CommandException.usage("--gaps needs the data directory of the node, because only that has the gaps"
@@ -206,61 +163,45 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         }
         try (ObjectStore store = outputOptions.objects()) {
             BucketReader reader = archiveOptions.open(store);
-            return output.isPresent()
-                    ? toOutput(disk, reader, new OutputRestore.Request(output.get(), selection, allRows, false), bar)
-                    : toStorage(disk, reader, selection, bar);
+            if (request.isPresent()) {
+                return toOutput(reader, request.get(), report);
+            }
+            HandoffConfig config = config();
+            FlightEndpoint address = config.endpoint();
+            Map<ObjectUrl, RestoreShare> shares = new LinkedHashMap<>();
+            for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
+                shares.put(node.getKey(), all ? RestoreShare.all() : share(node.getValue(), address));
+            }
+            BatchSource source = new BucketRestore(
+                    reader, selection, node -> Objects.requireNonNull(shares.get(node)),
+                    Target.storage(config, clocks).checked());
+            Path answers = stateOr(usualState(reader, address.toString()));
+            Counts counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
+            shares.forEach((node, share) -> share.leftOut()
+                    .forEach(line -> spec.commandLine().getOut().println("left out of " + node.name() + ": " + line)));
+            report.printSum(counts, true);
+            return counts.complete() && shares.values().stream().noneMatch(RestoreShare::hasLeftOutUnknown);
         }
     }
 
-    private boolean toOutput(Disk disk, BucketReader reader, OutputRestore.Request request, ProgressBar bar)
+    private boolean toOutput(BucketReader reader, Request request, ResendReport report)
             throws CommandException, IOException, InterruptedException {
-        Selection rows = request.selection();
-        String target = "output " + request.output().keyOf(rows, request.part().toString());
-        Printer printer = new Printer(usualState(reader, target), bar);
-        BucketRestore restore = new BucketRestore(
-                reader, request.part(), (_, tenant, signal, _) -> rows.takes(tenant, signal), printer,
-                printer.damages::print);
-        try (OutputResender connection = OutputOptions.connect(request.output(), rows);
-                AnsweredBatches answered = AnsweredBatches.open(disk, printer.answers, target)) {
-            ArchiveRestore.Counts counts;
-            try {
-                counts = restore.run(connection, answered);
-                printer.printSum(counts, "");
-            } finally {
-                OutputOptions.print(connection, spec);
-            }
+        String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
+        BatchSource source = new BucketRestore(
+                reader, request.part(), _ -> (_, _) -> true,
+                OutputOptions.target(request.output(), request.selection()));
+        AnsweredBatches answered = AnsweredBatches.open(disk, stateOr(usualState(reader, key)), key);
+        try (answered) {
+            Counts counts = report.resume(answered).run(source);
+            report.printSum(counts, false);
             // An OTLP backend stores a repeat, so the answers stay until it has everything.
-            boolean isComplete = counts.complete() && printer.damages.isEmpty();
-            if (isComplete) {
+            if (counts.complete()) {
                 answered.remove();
             }
-            return isComplete;
+            return counts.complete();
+        } finally {
+            report.printRows(request.output());
         }
-    }
-
-    private boolean toStorage(Disk disk, BucketReader reader, ArchiveSelection selection, ProgressBar bar)
-            throws CommandException, IOException, InterruptedException {
-        HandoffConfig config = config();
-        Printer printer = new Printer(usualState(reader, config.endpoint().toString()), bar);
-        Map<ObjectUrl, RestoreShare> shares = new LinkedHashMap<>();
-        for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
-            shares.put(node.getKey(), all ? RestoreShare.all() : share(node.getValue(), config.endpoint()));
-        }
-        BucketRestore restore = new BucketRestore(
-                reader, selection,
-                (node, tenant, _, batch) -> Objects.requireNonNull(shares.get(node)).takes(tenant, batch), printer,
-                printer.damages::print);
-        ArchiveRestore.Counts counts;
-        try (Resender resender = new FlightResender(config, clocks);
-                AnsweredBatches answered = AnsweredBatches.open(disk, printer.answers, resender.endpoint())) {
-            counts = restore.run(resender, answered);
-            answered.remove();
-        }
-        shares.forEach((node, share) -> share.leftOut()
-                .forEach(line -> printer.out.println("left out of " + node.name() + ": " + line)));
-        printer.printSum(counts, "; " + counts.rows() + " rows, " + counts.bytes() + " bytes");
-        return counts.complete() && printer.damages.isEmpty()
-                && shares.values().stream().noneMatch(RestoreShare::hasLeftOutUnknown);
     }
 
     private static Path usualState(BucketReader reader, String target) {
@@ -270,34 +211,32 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
 
     // --- to an output
 
-    private boolean toOutput(Disk disk, OutputConfig output, ArchiveSelection selection, ProgressBar bar)
+    private boolean toOutput(ArchiveReader reader, Request request, ResendReport report)
             throws CommandException, IOException, InterruptedException {
-        OutputRestore.Request request = new OutputRestore.Request(output, selection, allRows, gaps);
-        OutputRestore restore = new OutputRestore(disk, open(disk, selection, bar), request);
-        Printer printer = new Printer(restore.usualState(), bar);
+        OutputRestore restore = new OutputRestore(disk, reader, request);
         if (gaps && !disk.exists(restore.directory())) {
             throw CommandException.usage(restore.directory() + " does not exist, so no gaps are known: give the data"
                     + " directory of a node that has had this output");
         }
-        printer.out.println(plan(request, restore.gaps()));
-        printer.out.flush();
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(plan(request, restore.gaps()));
+        out.flush();
+        Target target = OutputOptions.target(request.output(), request.selection());
         OutputRestore.Result result;
-        try (OutputResender connection = OutputOptions.connect(request.output(), request.selection())) {
-            try {
-                result = restore.run(connection, printer.answers, printer);
-                printer.printSum(result.counts(), "");
-            } finally {
-                OutputOptions.print(connection, spec);
-            }
+        try {
+            result = restore.run(target, stateOr(restore.usualState()), report::resume);
+            report.printSum(result.counts(), false);
+        } finally {
+            report.printRows(request.output());
         }
-        result.stayingGaps().forEach(line -> printer.err.println("gap stays: " + line));
+        result.stayingGaps().forEach(line -> spec.commandLine().getErr().println("gap stays: " + line));
         if (restore.gaps() > 0) {
-            printer.out.println("gaps: " + result.filledGaps() + " of " + restore.gaps() + " filled");
+            out.println("gaps: " + result.filledGaps() + " of " + restore.gaps() + " filled");
         }
-        return result.isComplete() && printer.damages.isEmpty();
+        return result.isComplete();
     }
 
-    private static String plan(OutputRestore.Request request, int recordedGaps) {
+    private static String plan(Request request, int recordedGaps) {
         OutputConfig output = request.output();
         String to = " to output " + output.name() + " (" + output.address() + ")";
         if (request.gapsOnly()) {
@@ -313,24 +252,20 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
 
     // --- to storage
 
-    private boolean toStorage(Disk disk, ArchiveSelection selection, ProgressBar bar)
+    private boolean toStorage(
+            HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendReport report)
             throws CommandException, IOException, InterruptedException {
-        HandoffConfig config = config();
-        ArchiveReader reader = open(disk, selection, bar);
         FlightEndpoint address = config.endpoint();
-        Printer printer = new Printer(
-                reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state"), bar);
-        RestoreShare share = all ? RestoreShare.all() : share(disk, reader, address);
-        ArchiveRestore.Counts counts;
-        try (Resender resender = new FlightResender(config, clocks)) {
-            counts = new ArchiveRestore(reader, selection, share, printer).run(resender, disk, printer.answers);
-        }
-        share.leftOut().forEach(line -> printer.out.println("left out: " + line));
-        printer.printSum(counts, "; " + counts.rows() + " rows, " + counts.bytes() + " bytes");
-        return counts.complete() && printer.damages.isEmpty() && !share.hasLeftOutUnknown();
+        RestoreShare share = all ? RestoreShare.all() : share(reader, address);
+        BatchSource source = new ArchiveRestore(reader, selection, share, Target.storage(config, clocks).checked());
+        Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
+        Counts counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
+        share.leftOut().forEach(line -> spec.commandLine().getOut().println("left out: " + line));
+        report.printSum(counts, true);
+        return counts.complete() && !share.hasLeftOutUnknown();
     }
 
-    private RestoreShare share(Disk disk, ArchiveReader reader, FlightEndpoint to) throws CommandException {
+    private RestoreShare share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
         try {
             return share(EndpointHistory.read(disk, reader.directory(), this::warn), to);
         } catch (IOException e) {

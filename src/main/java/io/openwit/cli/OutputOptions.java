@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.process.CommandException;
@@ -11,10 +12,14 @@ import io.openwit.base.tls.ClientTls;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.NamedOutput;
-import io.openwit.follower.handoff.OutputResender;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.otlp.client.OtlpClients;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.OutputResenders;
+import io.openwit.follower.resend.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -88,13 +92,9 @@ final class OutputOptions {
 
     /// The output that the command sends to; empty for storage.
     ///
+    /// @param hasBucket whether the command needs the configuration even without an output
     /// @param forOutputs the command's further options that apply only to an output
     /// @throws CommandException options for storage and for an output are mixed
-    Optional<OutputConfig> read(CommandSpec command, String... forOutputs) throws CommandException, ConfigException {
-        return read(command, false, forOutputs);
-    }
-
-    /// @param hasBucket whether the command needs the configuration even without an output
     Optional<OutputConfig> read(CommandSpec command, boolean hasBucket, String... forOutputs)
             throws CommandException, ConfigException {
         boolean isOutput = name != null || forward != null;
@@ -120,26 +120,19 @@ final class OutputOptions {
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used
-    static OutputResender connect(OutputConfig output, Selection selection) throws CommandException {
+    static Target target(OutputConfig output, Selection selection) throws CommandException {
         try {
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
-            return OutputResenders.of(output, tls, selection, new SystemClocks(), new SplittableRandom());
+            Clocks clocks = new SystemClocks();
+            return new Target(selection, () -> switch (output.backend()) {
+                case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> new OtlpResender(
+                        endpoint, OtlpClients.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
+                        new SplittableRandom());
+                case OutputConfig.Backend.Flight(HandoffConfig flight) ->
+                    new FlightResender(flight.with(tls, flight.maxBatches()), clocks);
+            }).checked();
         } catch (MistakenFileException | IOException e) {
             throw CommandException.usage("output " + output.name() + ": " + e.getMessage(), e);
         }
-    }
-
-    /// Prints what has become of the rows.
-    static void print(OutputResender connection, CommandSpec command) {
-        print(connection.endpoint(), connection.results(), command.commandLine());
-    }
-
-    static void print(String endpoint, OutputResender.RowResults rows, CommandLine command) {
-        if (rows.rejected() > 0) {
-            command.getErr().println("rejected: " + endpoint + " has rejected "
-                    + rows.rejected() + " rows without naming them: " + rows.rejection());
-        }
-        command.getOut().println("rows: " + rows.taken() + " taken, " + rows.refused() + " refused, "
-                + rows.rejected() + " rejected in a partial success");
     }
 }

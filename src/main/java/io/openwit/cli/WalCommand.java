@@ -11,6 +11,7 @@ import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.follower.output.WalReplay;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;
@@ -212,13 +213,8 @@ final class WalCommand extends CommandGroup {
         }
     }
 
-    static void tell(Damage damage, PrintWriter err) {
-        String rows = damage.rows() < 0
-                ? "an unknown number of rows"
-                : (damage.exact() ? "" : "at least ") + damage.rows() + (damage.rows() == 1 ? " row" : " rows");
-        err.println("damaged: " + damage.file() + " at " + damage.offset()
-                + (damage.position() < 0 ? "" : " (position " + damage.position() + ")") + ", " + rows + " lost: "
-                + damage.what());
+    private static void tell(Damage damage, PrintWriter err) {
+        err.println("damaged: " + WalReplay.lineOf(damage));
     }
 
     private static void print(Report report, PrintWriter out) {

@@ -1,42 +1,37 @@
 package io.openwit.cli;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.follower.handoff.AnsweredBatches;
+import io.openwit.follower.copy.LostCopy;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.OutputResender;
-import io.openwit.follower.handoff.StorageDebt;
-import io.openwit.follower.handoff.WalReplay;
-import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.ProgressFile;
 import io.openwit.follower.output.LostRecipients;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.OutputDebt;
 import io.openwit.follower.output.OutputDirectory;
+import io.openwit.follower.output.WalReplay;
+import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Counts;
+import io.openwit.follower.resend.Target;
 import io.openwit.wal.Wal;
-import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
-import io.openwit.wal.WalVerifier.Damage;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -57,6 +52,9 @@ import picocli.CommandLine.Option;
 final class WalReplayCommand extends WalCommand.Reading {
     /// Stands for storage among the names of outputs, none of which is empty.
     private static final String STORAGE = "";
+
+    private static final String NO_HANDOFF =
+            "nothing is sent: the node ran with handoff.enabled: false, and owes storage nothing";
 
     @Option(
             names = "--endpoint",
@@ -81,53 +79,17 @@ final class WalReplayCommand extends WalCommand.Reading {
     private final SystemClocks clocks = new SystemClocks();
     private final Disk disk = new FileDisk();
 
-    /// Prints what happens.
-    private final class Printer implements WalReplay.Listener {
-        private final PrintWriter out = spec.commandLine().getOut();
-        private final PrintWriter err = spec.commandLine().getErr();
-        private final ProgressBar bar;
-        private final SendingProgress progress;
-
-        Printer(ProgressBar bar) {
-            this.bar = bar;
-            progress = new SendingProgress(clocks, bar);
-        }
-
-        @Override
-        public void reached(long bytes) {
-            bar.show(bytes);
-        }
-
-        @Override
-        public void damaged(Damage damage) {
-            WalCommand.tell(damage, err);
-        }
-
-        @Override
-        public void undelivered(String why) {
-            err.println("not delivered: " + why);
-        }
-
-        @Override
-        public void sent(WalReplay.Counts counts) {
-            progress.show(
-                    out, counts.answered() + counts.answeredBefore(), counts.batches(), counts.rows(), counts.bytes());
-        }
-    }
-
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         if (!source.contains("://")) {
             return super.call();
         }
         Optional<OutputConfig> output = outputOptions.read(spec, true);
-        Map<Destination, HandoffConfig> configs = configs();
+        Map<Destination, Target> storage = storage();
         try (ObjectStore store = outputOptions.objects()) {
-            CopyReplaying copy = new CopyReplaying(store, source, spec.commandLine());
-            try (AnsweredBatches before = answeredBefore(output.map(WalReplayCommand::key).orElse(key(configs)))) {
-                boolean isComplete = output.isPresent()
-                        ? copy.toOutput(output.get(), Optional.ofNullable(before))
-                        : copy.toStorage(configs, Optional.ofNullable(before));
+            LostCopy copy = openCopy(store);
+            try (AnsweredBatches before = answeredBefore(output, storage)) {
+                boolean isComplete = fromCopy(copy, output, storage, before);
                 if (before != null && isComplete) {
                     before.remove();
                 }
@@ -138,18 +100,56 @@ final class WalReplayCommand extends WalCommand.Reading {
         }
     }
 
-    private static String key(OutputConfig output) {
-        return "output " + output.keyOf(output.selection(), "replay");
+    // --- from a bucket
+
+    private LostCopy openCopy(ObjectStore store) throws CommandException {
+        try {
+            LostCopy copy = new LostCopy(store, ObjectUrl.parse(source), Thread::startVirtualThread);
+            if (copy.isEmpty()) {
+                throw CommandException.failed("there is no copy of a WAL in " + source
+                        + ": give processing.wal.copy.url with /NODE, the node.id of the lost node");
+            }
+            return copy;
+        } catch (IllegalArgumentException | ObjectsRefusedException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        } catch (IOException e) {
+            throw CommandException.failed("the WAL in " + source + " cannot be read: " + e.getMessage(), e);
+        }
     }
 
-    private static String key(Map<Destination, HandoffConfig> configs) {
-        return configs.keySet().stream().map(Destination::toString).collect(Collectors.joining(" "));
+    /// @return whether the recipient has everything
+    private boolean fromCopy(
+            LostCopy copy, Optional<OutputConfig> output, Map<Destination, Target> storage,
+            @Nullable AnsweredBatches before)
+            throws CommandException, IOException, InterruptedException {
+        Map<String, Boolean> known = copy.outputs();
+        List<String> owed = known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
+        ResendReport report = new ResendReport(ResendReport.Source.WAL_COPY, spec.commandLine(), Optional.empty());
+        boolean isComplete;
+        if (output.isPresent()) {
+            // Without any head, nothing is known about the outputs, and nothing is owed to them.
+            if (copy.hasEndpoints() || !known.isEmpty()) {
+                requireAmong(known.keySet(), output.get());
+            }
+            Target to = OutputOptions.target(output.get(), output.get().selection());
+            warnOfRepeats(output.get());
+            isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
+        } else if (!copy.hasEndpoints() && !known.isEmpty()) {
+            spec.commandLine().getOut().println(NO_HANDOFF);
+            isComplete = owed.isEmpty();
+        } else {
+            isComplete = send(copy.toStorage(storage), output, before, report).complete();
+        }
+        nameOthers(output, output.isPresent() && copy.hasEndpoints(), owed);
+        return isComplete;
     }
+
+    // --- from a directory
 
     @Override
     int read(WalVerifier wal) throws CommandException, ConfigException, IOException, InterruptedException {
-        Optional<OutputConfig> output = outputOptions.read(spec);
-        Map<Destination, HandoffConfig> configs = configs();
+        Optional<OutputConfig> output = outputOptions.read(spec, false);
+        Map<Destination, Target> storage = storage();
         if (wal.isOpen()) {
             throw CommandException.usage("the node of " + directory() + " is running, and sends its batches itself");
         }
@@ -162,115 +162,58 @@ final class WalReplayCommand extends WalCommand.Reading {
         boolean isComplete;
         if (output.isPresent()) {
             isComplete = toOutput(wal, recipients, output.get()) && !withLetters.contains(output.get().name());
-            if (recipients.isStorageOwed()) {
-                tell("also owed: storage; send its batches with `openwit wal replay " + directory() + " --endpoint …`");
-            }
         } else if (recipients.hasOnlyOutputs()) {
-            spec.commandLine().getOut().println(
-                    "nothing is sent: the node ran with handoff.enabled: false, and owes storage nothing");
+            spec.commandLine().getOut().println(NO_HANDOFF);
             isComplete = owed.isEmpty() && withLetters.isEmpty();
         } else {
-            isComplete = toStorage(wal, configs) && !withLetters.contains(STORAGE);
+            WalReplay replay = WalReplay.toStorage(disk, wal, storage);
+            for (Target to : storage.values()) {
+                to.checked();
+            }
+            isComplete = fromDirectory(replay, output, storage) && !withLetters.contains(STORAGE);
         }
-        owed.stream()
-                .filter(name -> !output.map(OutputConfig::name).equals(Optional.of(name)))
-                .forEach(name -> tell("also owed: output " + name + "; send its batches with `openwit wal replay "
-                        + directory() + " --output " + name + " --config FILE`"));
+        nameOthers(output, output.isPresent() && recipients.isStorageOwed(), owed);
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
-
-    // --- to an output
 
     private boolean toOutput(WalVerifier wal, LostRecipients recipients, OutputConfig output)
             throws CommandException, IOException, InterruptedException {
         String name = output.name();
-        SortedSet<String> known = recipients.outputs();
-        if (!known.contains(name)) {
-            throw CommandException.usage("the node of " + directory() + " had no output " + name
-                    + (known.isEmpty() ? "" : ", only " + String.join(", ", known)));
-        }
+        requireAmong(recipients.outputs(), output);
         OutputDirectory files = recipients.directory(name);
-        warnOfRepeats(recipients, output, files);
-        WalPosition first = recipients.position(name);
-        WalReplay.Counts counts;
-        try (AnsweredBatches before = answeredBefore(key(output))) {
-            OutputResender connection = OutputOptions.connect(output, output.selection());
-            OutputDebt debt = new OutputDebt(output, files, first, connection);
-            try (ProgressBar bar = openBar();
-                    WalReplay replay = new WalReplay(wal, debt, Optional.ofNullable(before), new Printer(bar))) {
-                bar.expect(replay::backlogBytes);
-                counts = replay.run();
-                if (before != null && counts.complete()) {
-                    before.remove();
-                }
-                printSum(counts, "");
-                OutputOptions.print(connection, spec);
-            }
-        }
-        long gaps = recipients.gapsOf(name);
-        if (gaps > 0) {
-            tell("not delivered: the output has skipped batches in " + gaps + " gaps: send them with `openwit archive"
-                    + " restore DATA_DIR --output " + name + " --config FILE --gaps`");
-        }
-        return counts.complete() && gaps == 0;
-    }
-
-    private void warnOfRepeats(LostRecipients recipients, OutputConfig output, OutputDirectory files) {
-        if (!recipients.hasPosition(output.name())) {
+        if (!recipients.hasPosition(name)) {
             tell("openwit: warning: the output's position is missing or damaged, so it gets all that the WAL has");
         } else if (output.isOtlp() && !disk.exists(files.path())) {
             tell("openwit: warning: " + files.path() + " is missing, so rows that the backend has taken may be sent"
                     + " again");
         }
-        if (output.isOtlp()) {
-            spec.commandLine().getOut().println("sending to output " + output.name() + " (" + output.address()
-                    + "), which stores the rows again if the replay is repeated or the node starts again");
+        warnOfRepeats(output);
+        WalReplay replay = WalReplay.toOutput(
+                wal, recipients.position(name),
+                output.isOtlp() ? Optional.of(new ProgressFile(disk, files.progress())) : Optional.empty(),
+                OutputOptions.target(output, output.selection()));
+        boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
+        long gaps = recipients.gapsOf(name);
+        if (gaps > 0) {
+            tell("not delivered: the output has skipped batches in " + gaps + " gaps: send them with `openwit archive"
+                    + " restore DATA_DIR --output " + name + " --config FILE --gaps`");
         }
+        return isComplete && gaps == 0;
     }
 
-    // --- to storage
-
-    private boolean toStorage(WalVerifier wal, Map<Destination, HandoffConfig> configs)
+    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output, Map<Destination, Target> storage)
             throws CommandException, IOException, InterruptedException {
-        StorageDebt.Connector connector = to -> new FlightResender(requireNonNull(configs.get(to)), clocks);
-        ProgressBar bar = openBar();
-        Printer printer = new Printer(bar);
-        try (bar;
-                AnsweredBatches before = answeredBefore(key(configs));
-                WalReplay replay = new WalReplay(
-                        wal, new StorageDebt(disk, wal, List.copyOf(configs.keySet()), connector, printer::undelivered),
-                        Optional.ofNullable(before), printer)) {
+        try (AnsweredBatches before = answeredBefore(output, storage);
+                ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, "replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
-            WalReplay.Counts counts = replay.run();
-            if (before != null && !replay.anyFailed()) {
+            ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
+            Counts counts = send(replay, output, before, report);
+            // An OTLP backend stores a repeat, so the answers of an output stay until it has everything.
+            if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {
                 before.remove();
             }
-            printSum(counts, "; " + counts.rows() + " rows, " + counts.bytes() + " bytes");
             return counts.complete();
         }
-    }
-
-    private Map<Destination, HandoffConfig> configs() throws CommandException {
-        Map<Destination, HandoffConfig> configs = new LinkedHashMap<>();
-        Set<String> names = new HashSet<>();
-        for (String text : endpoints) {
-            try {
-                Destination to = Destination.parse(text);
-                if (!names.add(to.name())) {
-                    throw CommandException.usage("--endpoint: two endpoints have the name " + to.name());
-                }
-                configs.put(to, flight.to(to.endpoint(), endpoints.size()));
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage("--endpoint: " + e.getMessage(), e);
-            }
-        }
-        return configs;
-    }
-
-    // --- both
-
-    private ProgressBar openBar() {
-        return ProgressBar.open(spec.commandLine(), clocks, "replaying", Unit.BYTES);
     }
 
     /// Reports the batches that any recipient refused before the node was lost. They are no longer in the WAL.
@@ -303,29 +246,78 @@ final class WalReplayCommand extends WalCommand.Reading {
         return count > 0;
     }
 
-    /// @param to what the answers are valid for
+    // --- from both
+
+    private static Counts send(
+            BatchSource batches, Optional<OutputConfig> output, @Nullable AnsweredBatches before, ResendReport report)
+            throws IOException, InterruptedException {
+        Counts counts = report.begin(before).run(batches);
+        report.printSum(counts, output.isEmpty());
+        output.ifPresent(report::printRows);
+        return counts;
+    }
+
+    private String place() {
+        return source.contains("://") ? source : directory().toString();
+    }
+
+    private void requireAmong(Set<String> known, OutputConfig output) throws CommandException {
+        if (!known.contains(output.name())) {
+            throw CommandException.usage("the node of " + place() + " had no output " + output.name()
+                    + (known.isEmpty() ? "" : ", only " + String.join(", ", known)));
+        }
+    }
+
+    private void warnOfRepeats(OutputConfig output) {
+        if (output.isOtlp()) {
+            spec.commandLine().getOut().println("sending to output " + output.name() + " (" + output.address()
+                    + "), which stores the rows again if the replay is repeated or the node starts again");
+        }
+    }
+
+    /// Names the recipients that need a replay of their own.
+    private void nameOthers(Optional<OutputConfig> served, boolean isStorageOwed, List<String> owedOutputs) {
+        String remedy = "; send its batches with `openwit wal replay " + place();
+        if (isStorageOwed) {
+            tell("also owed: storage" + remedy + " --endpoint …`");
+        }
+        owedOutputs.stream()
+                .filter(name -> !served.map(OutputConfig::name).equals(Optional.of(name)))
+                .forEach(name -> tell("also owed: output " + name + remedy + " --output " + name + " --config FILE`"));
+    }
+
+    private Map<Destination, Target> storage() throws CommandException {
+        Map<Destination, Target> targets = new LinkedHashMap<>();
+        Set<String> names = new HashSet<>();
+        for (String text : endpoints) {
+            try {
+                Destination to = Destination.parse(text);
+                if (!names.add(to.name())) {
+                    throw CommandException.usage("--endpoint: two endpoints have the name " + to.name());
+                }
+                targets.put(to, Target.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
+            } catch (IllegalArgumentException e) {
+                throw CommandException.usage("--endpoint: " + e.getMessage(), e);
+            }
+        }
+        return targets;
+    }
+
     /// @return null without `--state`
-    private @Nullable AnsweredBatches answeredBefore(String to) throws CommandException {
+    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output, Map<Destination, Target> storage)
+            throws CommandException {
         if (state == null) {
             return null;
         }
+        String to = output.map(its -> "output " + its.keyOf(its.selection(), "replay"))
+                .orElseGet(() -> storage.keySet().stream().map(Destination::toString).collect(Collectors.joining(" ")));
         try {
             AnsweredBatches before = AnsweredBatches.open(disk, state, to);
-            if (before.size() > 0) {
-                spec.commandLine().getOut().println(
-                        "continuing: " + before.size() + " batches were answered before (" + state + ")");
-            }
+            ResendReport.printResumed(before, spec.commandLine().getOut());
             return before;
         } catch (IOException e) {
             throw CommandException.failed("--state: " + e.getMessage(), e);
         }
-    }
-
-    private void printSum(WalReplay.Counts counts, String ending) {
-        spec.commandLine().getOut().printf(
-                Locale.ROOT, "%d batches: %d answered, %d answered before, %d refused; %d damaged places%s%n",
-                counts.batches(), counts.answered(), counts.answeredBefore(), counts.refused(), counts.damaged(),
-                ending);
     }
 
     private void tell(String line) {

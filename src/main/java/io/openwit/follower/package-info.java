@@ -4,6 +4,7 @@
 /// |---|---|
 /// | `handoff` | the one loop that sends batches until they are answered, and its wires for Flight and OTLP |
 /// | `output` | the recipients of that loop, storage and the outputs, with their settings and gaps |
+/// | `resend` | the one loop that sends batches again: from a lost WAL, its copy, the archive or dead letters |
 /// | `letters` | the batches that a recipient has refused |
 /// | `archive` | the long-term WAL, on the disk and in a bucket |
 /// | `copy` | the copy of the WAL in a bucket, for which answers wait |

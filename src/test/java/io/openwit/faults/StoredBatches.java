@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WholeAnswers;
@@ -29,11 +30,12 @@ final class StoredBatches {
         List<BatchId> answered = new ArrayList<>();
         HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", port));
         try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-            sender.listen(new WholeAnswers(answered::add), _ -> {});
             for (int i = first; i < first + count; i++) {
                 TenantId tenant = new TenantId("t" + i % tenants);
                 ByteBuffer rows = TestBatches.logs(tenant, "a" + i, "b" + i).rows();
-                sender.send(BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), tenant, Signal.LOGS, ROWS, rows);
+                KeptBatch kept = new KeptBatch(
+                        BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), tenant, Signal.LOGS, ROWS, rows);
+                sender.send(kept, new WholeAnswers(answered::add, _ -> {}));
             }
             sender.awaitAnswers();
         }

@@ -10,6 +10,7 @@ import io.openwit.follower.handoff.CutProxy;
 import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WholeAnswers;
@@ -39,13 +40,12 @@ class StorageKilledTest {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port()));
             List<BatchId> answered = new ArrayList<>();
             try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-                sender.listen(new WholeAnswers(answered::add), refused -> {});
-                send(sender, 0, 1);
+                send(sender, answered, 0, 1);
                 sender.awaitAnswers();
                 assertThat(answered).hasSize(1);
-                send(sender, 1, 2);
+                send(sender, answered, 1, 2);
                 proxy.lose(Direction.ANSWERS);
-                send(sender, 2, BATCHES);
+                send(sender, answered, 2, BATCHES);
                 Sql sql = Sql.of(storage);
                 await().atMost(Duration.ofSeconds(60))
                         .until(() -> sql.number("select count(distinct batch_id) from logs") == BATCHES);
@@ -56,8 +56,7 @@ class StorageKilledTest {
             answered.clear();
             try (NodeInJvm returned = storage.startAgainInJvm();
                     Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
-                sender.listen(new WholeAnswers(answered::add), refused -> {});
-                send(sender, 0, BATCHES);
+                send(sender, answered, 0, BATCHES);
                 sender.awaitAnswers();
 
                 assertThat(answered).hasSize(BATCHES);
@@ -66,10 +65,12 @@ class StorageKilledTest {
         }
     }
 
-    private static void send(Resender sender, int from, int to) throws Exception {
+    private static void send(Resender sender, List<BatchId> answered, int from, int to) throws Exception {
         for (int i = from; i < to; i++) {
-            sender.send(BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
+            KeptBatch kept = new KeptBatch(
+                    BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                     TestBatches.logs(new TenantId("acme"), "a" + i, "b" + i).rows());
+            sender.send(kept, new WholeAnswers(answered::add, _ -> {}));
         }
     }
 }

@@ -10,8 +10,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.Redrives;
+import io.openwit.follower.letters.LetterResend;
 import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class RedriveTest {
                     // Simulates a crash after the answer and before the letter was deleted.
                     assertThat(letters.keep(letter, stream)).isTrue();
 
-                    Redrive.Result result = Redrives.all(config, letters, RunningStorage.CLOCKS);
+                    LetterResend.Result result = Redrives.all(config, letters, RunningStorage.CLOCKS);
 
                     assertThat(result.stored()).containsExactly(letter.batch());
                     assertThat(letters.all()).isEmpty();

@@ -18,9 +18,11 @@ import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.EpochNotice;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.flight.FlightWire;
@@ -100,12 +102,12 @@ class StorageInsideTest {
                 Resender delivery =
                         new FlightResender(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
             List<String> refusals = new ArrayList<>();
-            delivery.listen(Resender.AnswerListener.NONE, refusals::add);
             Optional<Origin> origin = Optional.of(new Origin(TestBatches.origin(1), 0));
 
-            delivery.send(
+            KeptBatch kept = new KeptBatch(
                     BatchId.parse(StorageNodeTest.id(1)), origin, ACME, Signal.LOGS, 1,
                     mislabelled(1).rows());
+            delivery.send(kept, new WholeAnswers(_ -> {}, refusals::add));
             delivery.awaitAnswers();
 
             assertThat(refusals).singleElement().asString().contains("is not of tenant acme");

@@ -91,10 +91,6 @@ public final class RestoreShare implements ArchiveRestore.Scope {
     }
 
     @Override
-    public boolean takes(ArchivedFile file, Archived batch) {
-        return takes(file.tenant(), batch);
-    }
-
     public boolean takes(TenantId tenant, Archived batch) {
         Optional<Destination> owner = history.ownerOf(batch.id(), batch.position(), tenant);
         if (sendsAll) {

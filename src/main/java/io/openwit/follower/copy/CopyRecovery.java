@@ -1,5 +1,7 @@
 package io.openwit.follower.copy;
 
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -11,10 +13,16 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.copy.CopyHead.OutputMark;
+import io.openwit.follower.copy.CopyReplay.Part;
 import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.Resender.Answer;
+import io.openwit.follower.handoff.Resender.RowResults;
 import io.openwit.follower.output.CopyTarget;
+import io.openwit.follower.resend.Resend;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +50,7 @@ public final class CopyRecovery implements Stepper {
     private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15));
 
     /// The alarm for rejected rows stands this long after the last of them, as it does for the output itself.
-    private static final long REJECTED_NANOS = 600_000_000_000L;
+    private static final Duration REJECTED_TIME = Duration.ofMinutes(10);
 
     private final ObjectStore store;
     private final Node node;
@@ -68,7 +76,7 @@ public final class CopyRecovery implements Stepper {
 
     /// The rows that each output has rejected in a `partial_success`, while its alarm stands.
     private final Map<String, Long> rejectedRows = new HashMap<>();
-    private long rejectedAtNanos;
+    private final Job rejectionsEnd;
 
     private volatile boolean isDone;
     private int failures;
@@ -94,14 +102,6 @@ public final class CopyRecovery implements Stepper {
         void forgetAnswers() throws IOException;
     }
 
-    /// Batches of one start for one recipient.
-    ///
-    /// @param first the first object that may have some
-    /// @param end the number behind the last such object
-    /// @param onReached as [CopyReplay.Listener#reached]
-    record Part(
-            long first, long end, Predicate<CopiedBatch> isOwed, LongConsumer onReached, Consumer<String> onDamage) {}
-
     /// @param executor runs the downloads
     public CopyRecovery(
             ObjectStore store, Node node, CopyRepair repair, Executor executor, Clocks clocks, Telemetry telemetry) {
@@ -112,6 +112,10 @@ public final class CopyRecovery implements Stepper {
         this.clocks = clocks;
         this.telemetry = telemetry;
         retryAtNanos = clocks.monotonicNanos();
+        rejectionsEnd = Job.every(REJECTED_TIME, clocks, () -> {
+            rejectedRows.keySet().forEach(output -> telemetry.alarms().clear(Alarm.OUTPUT_PARTIAL_SUCCESS, output));
+            rejectedRows.clear();
+        });
     }
 
     /// Takes the earlier starts of a listing. Thread-safe.
@@ -155,10 +159,7 @@ public final class CopyRecovery implements Stepper {
 
     @Override
     public boolean step() {
-        if (clocks.monotonicNanos() - rejectedAtNanos > REJECTED_NANOS) {
-            rejectedRows.keySet().forEach(output -> telemetry.alarms().clear(Alarm.OUTPUT_PARTIAL_SUCCESS, output));
-            rejectedRows.clear();
-        }
+        rejectionsEnd.step();
         List<CopiedStart> starts = found;
         if (starts == null || isStopped || clocks.monotonicNanos() - retryAtNanos < 0) {
             return false;
@@ -267,13 +268,12 @@ public final class CopyRecovery implements Stepper {
             case CopyDebt.ToEndpoint(Destination endpoint) -> node.endpoint(endpoint);
             case CopyDebt.ToOutput(OutputMark output) -> node.output(output.name());
         };
-        LongConsumer onReached = number -> numbers.merge(debt.toString(), number, Math::max);
-        Part part =
-                new Part(from, Long.MAX_VALUE, isLost.and(debt::includes), onReached, line -> noteDamage(place, line));
+        Part part = new Part(from, Long.MAX_VALUE, isLost.and(debt::includes));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
-        Progress progress = send(reader, part, target, debt.toString());
+        Sending sending = new Sending(reader, target, debt.toString(), line -> noteDamage(place, line));
+        sending.run(part, number -> numbers.merge(debt.toString(), number, Math::max));
         LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + debt + " batches="
-                + progress.batches + " rows=" + progress.rows);
+                + sending.batches + " rows=" + sending.rows);
     }
 
     CopyReader open(CopiedStart start) throws IOException {
@@ -283,19 +283,6 @@ public final class CopyRecovery implements Stepper {
     /// Lists a start, and opens it.
     CopyReader open(CopyPlace place) throws IOException {
         return open(CopiedStart.empty(place).listAgain(store));
-    }
-
-    /// Sends the batches of a part whose tenants are not erased, and waits for the answers.
-    ///
-    /// @param recipient its name in messages
-    Progress send(CopyReader reader, Part part, CopyTarget target, String recipient)
-            throws IOException, InterruptedException {
-        Progress progress = new Progress(reader.start().place(), part, recipient);
-        Predicate<CopiedBatch> isOwed = part.isOwed.and(batch -> !node.erased().covers(batch.tenant(), batch.id()));
-        try (CopyReplay replay = new CopyReplay(target, isOwed, progress, clocks)) {
-            replay.run(reader, part.first, part.end);
-        }
-        return progress;
     }
 
     private boolean isOwn(CopyPlace place) {
@@ -310,57 +297,107 @@ public final class CopyRecovery implements Stepper {
                 + "; the intact batches are sent; to accept the loss, delete " + place.url());
     }
 
-    final class Progress implements CopyReplay.Listener {
-        private final CopyPlace place;
-        private final Part part;
+    /// One replay to one recipient. Refused rows become dead letters at the end of their round.
+    final class Sending implements Resend.Listener {
+        private final CopyReader reader;
+        private final CopyTarget target;
         private final String recipient;
+        private final Consumer<String> onDamage;
+        private final List<Answer.Refused> refusals = new ArrayList<>();
         private long batches;
         private long rows;
+        private long toldRejectedRows;
 
-        private Progress(CopyPlace place, Part part, String recipient) {
-            this.place = place;
-            this.part = part;
+        /// @param recipient its name in messages
+        Sending(CopyReader reader, CopyTarget target, String recipient, Consumer<String> onDamage) {
+            this.reader = reader;
+            this.target = target;
             this.recipient = recipient;
+            this.onDamage = onDamage;
+        }
+
+        /// Sends the batches whose tenants are not erased, and waits for the answers.
+        ///
+        /// @param onReached takes the numbers of objects before which nothing is owed
+        void run(Part part, LongConsumer onReached) throws IOException, InterruptedException {
+            Part unerased = new Part(
+                    part.first(), part.end(),
+                    part.isOwed().and(batch -> !node.erased().covers(batch.tenant(), batch.id())));
+            Resend resend = new Resend(target.answered(), this);
+            try {
+                resend.run(new CopyReplay(reader, unerased, target.way(), number -> {
+                    tellRejected(resend.results());
+                    keepRefused();
+                    onReached.accept(number);
+                    if (isStopped || !isOwn(reader.start().place())) {
+                        throw new InterruptedException("the replay is not wanted any more");
+                    }
+                }));
+            } finally {
+                tellRejected(resend.results());
+            }
         }
 
         @Override
-        public void answered(int answeredRows) {
+        public void answered(Answer answer) throws IOException {
+            switch (answer) {
+                case Answer.Taken _ -> count(answer.batch());
+                // As on the live path, the rows are not sent again, because the backend would store the others twice.
+                case Answer.TakenInPart _ -> {
+                    count(answer.batch());
+                    settle(answer.batch());
+                }
+                case Answer.Refused refusal -> refusals.add(refusal);
+                case Answer.Unfinished _ -> {} // the next attempt sends the rest
+            }
+        }
+
+        private void count(KeptBatch batch) {
             batches++;
-            rows += answeredRows;
-            telemetry.metrics().walCopy.replayedRows.inc(answeredRows);
+            rows += batch.rows();
+            telemetry.metrics().walCopy.replayedRows.inc(batch.rows());
         }
 
-        /// As on the live path, the rows are not sent again, because the backend would store the others twice.
-        @Override
-        public boolean answeredInPart(int sentRows) {
-            answered(sentRows);
-            return true;
+        /// Records that no later replay owes the batch.
+        private void settle(KeptBatch batch) throws IOException {
+            if (target.answered().isPresent()) {
+                target.answered().get().add(batch.id());
+            }
         }
 
-        @Override
-        public void rejected(long rejected, String why) {
-            rejectedAtNanos = clocks.monotonicNanos();
-            telemetry.alarms().raise(Alarm.OUTPUT_PARTIAL_SUCCESS, recipient, recipient + " has rejected "
-                    + rejectedRows.merge(recipient, rejected, Long::sum) + " rows from " + place.url()
-                    + ", which the archive may lack: " + (why.isEmpty() ? "it gave no reason" : why));
+        private void keepRefused() throws IOException {
+            for (Answer.Refused refusal : refusals) {
+                KeptBatch rest = refusal.batch().without(refusal.taken());
+                BatchLetter letter = new BatchLetter(
+                        rest.id(), rest.origin(), rest.tenant(), rest.signal(), rest.rows(),
+                        Instant.ofEpochSecond(0, clocks.wallNanos()), BatchLetter.TRANSFER, refusal.endpoint(),
+                        refusal.why(), 0, 0);
+                target.refusals().keep(letter, rest.sealed());
+                settle(rest);
+                LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + letter.reason());
+            }
+            refusals.clear();
         }
 
-        @Override
-        public void refused(String why) {
-            LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + why);
+        private void tellRejected(RowResults results) {
+            if (results.rejected() > toldRejectedRows) {
+                long sum = rejectedRows.merge(recipient, results.rejected() - toldRejectedRows, Long::sum);
+                toldRejectedRows = results.rejected();
+                rejectionsEnd.after(REJECTED_TIME);
+                telemetry.alarms().raise(Alarm.OUTPUT_PARTIAL_SUCCESS, recipient, recipient + " has rejected " + sum
+                        + " rows from " + reader.start().place().url() + ", which the archive may lack: "
+                        + (results.rejection().isEmpty() ? "it gave no reason" : results.rejection()));
+            }
         }
 
         @Override
         public void damaged(String line) {
-            part.onDamage.accept(line);
+            onDamage.accept(line);
         }
 
         @Override
-        public void reached(long number) throws InterruptedException {
-            part.onReached.accept(number);
-            if (isStopped || !isOwn(place)) {
-                throw new InterruptedException("the replay is not wanted any more");
-            }
+        public void undelivered(String why) {
+            throw new IllegalStateException("a replay to one recipient has gone on after a failure: " + why);
         }
     }
 }

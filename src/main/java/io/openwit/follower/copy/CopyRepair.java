@@ -3,7 +3,6 @@ package io.openwit.follower.copy;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.StorageDebt;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.CopyTarget;
 import io.openwit.follower.output.OutputDirectory;
@@ -78,7 +77,7 @@ public final class CopyRepair {
             for (OutputGap record : skipper.skipped().all()) {
                 try {
                     if (skipper.skipped().hasPassed(record.span()) && ofCopy.hasPassed(record.span())) {
-                        new Job(recovery, skipper, record).run(earlier);
+                        new Repair(recovery, skipper, record).run(earlier);
                     }
                 } catch (IOException e) {
                     whyNot.accept("acknowledged rows that are damaged in the WAL do not reach " + skipper + " from "
@@ -99,7 +98,7 @@ public final class CopyRepair {
     }
 
     /// The repair of one record.
-    private final class Job {
+    private final class Repair {
         private final CopyRecovery recovery;
         private final Skipper skipper;
         private final OutputGap record;
@@ -111,7 +110,7 @@ public final class CopyRepair {
         private boolean isReached;
         private Optional<String> lack = Optional.empty();
 
-        Job(CopyRecovery recovery, Skipper skipper, OutputGap record) throws IOException {
+        Repair(CopyRecovery recovery, Skipper skipper, OutputGap record) throws IOException {
             this.recovery = recovery;
             this.skipper = skipper;
             this.record = record;
@@ -157,10 +156,9 @@ public final class CopyRepair {
                 case Skipper.Endpoint endpoint -> recovery.node().endpoint(endpoint.to);
                 case Skipper.Output output -> recovery.node().output(output.files.name());
             };
-            recovery.send(
-                    reader, new CopyRecovery.Part(first, reader.firstBeyond(span.end() - 1, false) + 1,
-                            isSkipped.and(shareOf(reader)), _ -> {}, line -> lack = Optional.of(line)),
-                    target, skipper.toString());
+            long end = reader.firstBeyond(span.end() - 1, false) + 1;
+            recovery.new Sending(reader, target, skipper.toString(), line -> lack = Optional.of(line))
+                    .run(new CopyReplay.Part(first, end, isSkipped.and(shareOf(reader))), _ -> {});
         }
 
         private Predicate<CopiedBatch> shareOf(CopyReader reader) {
@@ -168,7 +166,7 @@ public final class CopyRepair {
                 return _ -> true;
             }
             List<String> names = reader.head().map(CopyHead::endpoints).orElse(List.of()).stream()
-                    .filter(earlier -> StorageDebt.choose(List.of(endpoint.to), earlier, false).isPresent())
+                    .filter(earlier -> earlier.among(List.of(endpoint.to)).isPresent())
                     .map(Destination::name)
                     .toList();
             // A start without a handoff has named no endpoint.

@@ -1,68 +1,32 @@
 package io.openwit.follower.copy;
 
-import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.output.CopyTarget;
+import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Target;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /// The copy of a node's WAL, for `wal replay`. The objects are only read, and the node may be running. Owned by one
 /// thread.
 public final class LostCopy {
     private final List<CopyReader> readers = new ArrayList<>();
-    private final Clocks clocks;
-
-    /// The batches of a replay, by what has become of them.
-    ///
-    /// @param damaged places that are damaged or missing
-    /// @param failed recipients that may still lack batches, because they or the store have failed
-    public record Counts(long answered, long answeredBefore, long refused, long damaged, long failed, long rows) {
-        public boolean isComplete() {
-            return refused + damaged + failed == 0;
-        }
-    }
-
-    /// Is told what happens.
-    public interface Listener {
-        void damaged(String line);
-
-        /// Called with a line for each other reason why batches are not delivered.
-        void undelivered(String why);
-
-        void answered(Counts counts);
-    }
-
-    /// Chooses the way for the batches of an endpoint or an output; empty if they are left out.
-    public interface Ways {
-        /// The way for one endpoint of a start.
-        ///
-        /// @param all the endpoints of the same start
-        default Optional<CopyTarget> toEndpoint(Destination endpoint, List<Destination> all) {
-            return Optional.empty();
-        }
-
-        default Optional<CopyTarget> toOutput(String name) {
-            return Optional.empty();
-        }
-    }
 
     /// Lists the objects, and reads the newest head of each start.
     ///
     /// @param node `processing.wal.copy.url` with the name of the node, or the directory of one start
     /// @param executor runs the downloads
-    public LostCopy(ObjectStore store, ObjectUrl node, Executor executor, Clocks clocks) throws IOException {
-        this.clocks = clocks;
+    public LostCopy(ObjectStore store, ObjectUrl node, Executor executor) throws IOException {
         List<CopiedStart> starts = CopiedStart.list(store, node);
         Optional<CopyPlace> only = CopyPlace.parse(CopyPlace.parentOf(node), node.name());
         if (starts.isEmpty() && only.isPresent()) {
@@ -96,95 +60,43 @@ public final class LostCopy {
         return owed;
     }
 
-    /// Sends the batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
-    public Counts replay(Ways ways, Listener listener) throws InterruptedException {
-        Tally tally = new Tally(listener);
-        for (CopyReader reader : readers) {
-            try {
-                reader.whyNoHead().ifPresent(tally::damaged);
-            } catch (IOException e) {
-                tally.failed(String.valueOf(e.getMessage()));
+    /// The batches for storage, divided among the endpoints that an operator names as [Destination#among] says.
+    public BatchSource toStorage(Map<Destination, Target> endpoints) {
+        return owed((debt, head) -> {
+            if (!(debt instanceof CopyDebt.ToEndpoint(Destination owner))) {
+                return Optional.empty();
             }
-            for (CopyDebt debt : reader.head().map(CopyDebt::all).orElse(List.of())) {
-                Optional<CopyTarget> target = switch (debt) {
-                    case CopyDebt.ToEndpoint(Destination endpoint) ->
-                        ways.toEndpoint(endpoint, reader.head().orElseThrow().endpoints());
-                    case CopyDebt.ToOutput(OutputMark output) -> ways.toOutput(output.name());
-                };
-                if (target.isPresent()) {
-                    replay(reader, debt, target.get(), tally);
+            List<Destination> all = head.endpoints();
+            return owner.among(endpoints.keySet(), named -> all.size() > 1 && all.stream().anyMatch(named::standsFor))
+                    .map(endpoints::get)
+                    .or(() -> Optional.of(Target.closed("add --endpoint " + owner.name() + "=grpc://HOST:PORT")));
+        });
+    }
+
+    public BatchSource toOutput(String name, Target to) {
+        return owed((debt, _) -> Optional.of(to)
+                .filter(_ -> debt instanceof CopyDebt.ToOutput(OutputMark output) && output.name().equals(name)));
+    }
+
+    /// The batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
+    private BatchSource owed(BiFunction<CopyDebt, CopyHead, Optional<Target>> ways) {
+        return resend -> {
+            for (CopyReader reader : readers) {
+                try {
+                    reader.whyNoHead().ifPresent(resend::damaged);
+                } catch (IOException e) {
+                    resend.failed(String.valueOf(e.getMessage()));
+                }
+                for (CopyDebt debt : reader.head().map(CopyDebt::all).orElse(List.of())) {
+                    Optional<Target> target = ways.apply(debt, reader.head().orElseThrow());
+                    if (target.isPresent()) {
+                        CopyReplay.Part part = new CopyReplay.Part(debt.firstObject(), Long.MAX_VALUE, debt::includes);
+                        CopyReplay replay = new CopyReplay(reader, part, target.get(), _ -> {});
+                        resend.attempt(replay.to(), replay,
+                                why -> "the batches in " + reader.start().place().url() + " for " + debt + ": " + why);
+                    }
                 }
             }
-        }
-        return tally.counts();
-    }
-
-    private void replay(CopyReader reader, CopyDebt debt, CopyTarget target, Tally tally) throws InterruptedException {
-        try (CopyReplay replay = new CopyReplay(target, debt::includes, tally, clocks)) {
-            replay.run(reader, debt.firstObject(), Long.MAX_VALUE);
-        } catch (IOException e) {
-            tally.failed("the batches in " + reader.start().place().url() + " for " + debt + ": " + e.getMessage());
-        }
-    }
-
-    private static final class Tally implements CopyReplay.Listener {
-        private final Listener listener;
-
-        /// The replay for each endpoint finds the same damage.
-        private final Set<String> damages = new HashSet<>();
-
-        private long answered;
-        private long answeredBefore;
-        private long refused;
-        private long failed;
-        private long rows;
-
-        Tally(Listener listener) {
-            this.listener = listener;
-        }
-
-        Counts counts() {
-            return new Counts(answered, answeredBefore, refused, damages.size(), failed, rows);
-        }
-
-        void failed(String why) {
-            failed++;
-            listener.undelivered(why);
-        }
-
-        @Override
-        public void answered(int answeredRows) {
-            answered++;
-            rows += answeredRows;
-            listener.answered(counts());
-        }
-
-        @Override
-        public void answeredBefore() {
-            answeredBefore++;
-        }
-
-        @Override
-        public boolean answeredInPart(int sentRows) {
-            refused++;
-            return false;
-        }
-
-        /// The command prints the sum of its connections.
-        @Override
-        public void rejected(long rejectedRows, String why) {}
-
-        @Override
-        public void refused(String why) {
-            refused++;
-            listener.undelivered(why);
-        }
-
-        @Override
-        public void damaged(String line) {
-            if (damages.add(line)) {
-                listener.damaged(line);
-            }
-        }
+        };
     }
 }

@@ -1,6 +1,9 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.wal.Follower;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /// An endpoint that the handoff sends to, under a name that stays when its address changes.
 ///
@@ -29,7 +32,7 @@ public record Destination(String name, FlightEndpoint endpoint) {
     }
 
     /// Whether this is the other endpoint, by its name or by its address.
-    boolean standsFor(Destination other) {
+    public boolean standsFor(Destination other) {
         return name.equals(other.name) || endpoint.isAt(other.endpoint);
     }
 
@@ -44,6 +47,19 @@ public record Destination(String name, FlightEndpoint endpoint) {
     }
 
     /// The text that [#parse] reads.
+    /// The endpoint that gets the batches of this one: that with its name, or else that with its address.
+    public Optional<Destination> among(Collection<Destination> named) {
+        return named.stream().filter(each -> each.name.equals(name)).findFirst()
+                .or(() -> named.stream().filter(each -> each.standsFor(this)).findFirst());
+    }
+
+    /// As [#among(Collection)], but a single endpoint gets all batches, unless it is one of several that the node has.
+    public Optional<Destination> among(Collection<Destination> named, Predicate<Destination> isOneOfSeveral) {
+        return named.size() == 1 && named.stream().noneMatch(isOneOfSeveral)
+                ? named.stream().findFirst()
+                : among(named);
+    }
+
     @Override
     public String toString() {
         return name + "=" + endpoint;

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 ///
 /// A batch is owed if it stands behind the durable position of its handoff. The endpoint may have it already, because
 /// answers come in any order. Immutable.
-final class OwedBatches {
+public final class OwedBatches {
     private final BatchDestinations lists;
 
     /// Where each handoff is, by the name of its endpoint.
@@ -28,7 +28,7 @@ final class OwedBatches {
     ///
     /// @param endpoints where the batches are to go, used if the WAL does not say which endpoints the node had
     /// @throws IOException the files cannot be read, or the list of endpoints is damaged and there are several
-    static OwedBatches read(Disk disk, WalVerifier wal, List<Destination> endpoints) throws IOException {
+    public static OwedBatches read(Disk disk, WalVerifier wal, List<Destination> endpoints) throws IOException {
         WalPosition oldest = wal.oldest().orElse(WalPosition.BEGINNING);
         Map<String, WalPosition> followers = new TreeMap<>();
         wal.followers().forEach((name, position) -> {
@@ -56,6 +56,14 @@ final class OwedBatches {
                                 of -> isStored ? followers.getOrDefault(of.follower(), oldest) : least)));
     }
 
+    /// Whether the files of a WAL show a handoff to storage. A node with `handoff.enabled: false` has never written a
+    /// list of endpoints, or has released their followers.
+    public static boolean hasHandoff(Disk disk, WalVerifier wal) throws IOException {
+        return wal.followers().keySet().stream().anyMatch(Destination::isFollower)
+                || disk.exists(wal.directory().resolve(EndpointFile.NAME))
+                        && wal.released().stream().noneMatch(Destination::isFollower);
+    }
+
     private static Optional<WalPosition> least(Collection<WalPosition> positions) {
         return positions.stream().min(WalPosition::compareTo);
     }
@@ -66,19 +74,19 @@ final class OwedBatches {
     }
 
     /// Whether the node has this endpoint, by its name or by its address, beside others.
-    boolean isOneOfSeveral(Destination endpoint) {
+    public boolean isOneOfSeveral(Destination endpoint) {
         return lists.lists().values().stream().anyMatch(list -> list.endpoints().size() > 1)
                 && lists.endpoints().stream().anyMatch(endpoint::standsFor);
     }
 
     /// The position before which nothing is owed.
-    WalPosition first() {
+    public WalPosition first() {
         WalPosition least = least(positions.values()).orElse(WalPosition.BEGINNING);
         return least.compareTo(lists.first()) < 0 ? lists.first() : least;
     }
 
     /// The endpoint that is owed the batch; empty if it has the batch, or if there is nothing to send.
-    Optional<Destination> owedTo(StoredBatch batch) {
+    public Optional<Destination> owedTo(StoredBatch batch) {
         WalPosition original = new WalPosition(batch.original());
         TenantId tenant = batch.header().tenant();
         Destination to = lists.of(original, tenant);

@@ -1,6 +1,5 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.select.Selection;
@@ -34,15 +33,6 @@ public final class UniqueRows implements AutoCloseable {
         return frame.hasDuplicates()
                 ? RowFilter.keep(frame.header().signal(), rows, frame.keep(), allocator, sealer)
                 : rows;
-    }
-
-    /// As [#of(Frame)], for a batch that was read without opening the WAL.
-    ///
-    /// @param rows of the batch, as they were sealed
-    /// @param keep at least one row, and no duplicates
-    ByteBuffer of(BatchHeader header, ByteBuffer rows, BitSet keep) throws MalformedBatchException {
-        boolean isWhole = keep.cardinality() == header.rows();
-        return isWhole ? rows : RowFilter.keep(header.signal(), rows, keep, allocator, sealer);
     }
 
     /// The selected ones among some rows of a batch.

@@ -9,10 +9,8 @@ import io.openwit.base.process.Loops;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.flight.TimedRedrive;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.metastore.FailedBatch;
 import java.io.IOException;
@@ -143,7 +141,7 @@ public final class RecipientLetters {
         List<String> reasons = new ArrayList<>();
         for (Map.Entry<HandoffConfig, List<BatchLetter>> of : byEndpoint.entrySet()) {
             try (Resender delivery = new FlightResender(of.getKey(), clocks)) {
-                reasons.addAll(Redrive.of(delivery, letters, of.getValue()).refused());
+                reasons.addAll(LetterResend.of(delivery, letters, of.getValue()).refused());
             } catch (IOException e) {
                 reasons.addFirst(String.valueOf(e.getMessage()));
             }
@@ -160,11 +158,11 @@ public final class RecipientLetters {
                 delivery.abort();
             }
             try {
-                reasons.addAll(Redrive.of(delivery, letters, chosen).refused());
+                reasons.addAll(LetterResend.of(delivery, letters, chosen).refused());
             } catch (IOException e) {
                 reasons.add(e.getMessage() + "; the rows that were not taken stay in the dead letters");
             }
-            delivery.rejections().ifPresent(reasons::addFirst);
+            delivery.results().rejectedBy(delivery.endpoint()).ifPresent(reasons::addFirst);
         } finally {
             running = null;
         }

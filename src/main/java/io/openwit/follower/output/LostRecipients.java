@@ -2,7 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.StorageDebt;
+import io.openwit.follower.handoff.OwedBatches;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class LostRecipients {
 
     /// Whether the node ran with `handoff.enabled: false`.
     public boolean hasOnlyOutputs() throws IOException {
-        return !outputs().isEmpty() && !StorageDebt.hasHandoff(disk, wal);
+        return !outputs().isEmpty() && !OwedBatches.hasHandoff(disk, wal);
     }
 
     /// Whether the position of an output can be read.

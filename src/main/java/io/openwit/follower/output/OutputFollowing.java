@@ -29,12 +29,12 @@ import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.OtlpWire;
 import io.openwit.follower.handoff.otlp.ProgressFile;
 import io.openwit.follower.handoff.otlp.client.OtlpClients;
-import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.letters.LetterFollowing;
 import io.openwit.follower.letters.LetterRoute;
 import io.openwit.follower.letters.RecipientLetters;
 import io.openwit.follower.metastore.SkippedBatches;
 import io.openwit.follower.metastore.StartedOutput;
+import io.openwit.follower.resend.Target;
 import io.openwit.wal.Follower;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
@@ -130,13 +130,13 @@ public final class OutputFollowing extends HandoffFollowing {
         int window = Handoff.MAX_WINDOW / configs.size();
         RandomGenerator random = wiring.randomOfOneThread();
         RecipientLetters refused;
-        CopyTarget.Connector connector;
+        Target.Connector connector;
         Handoff handoff = switch (config.backend()) {
             case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
                 Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
                 LetterRoute.Otlp route = route(current, tls, recipient);
                 refused = letters.open(config.name(), follower, directory.letters(), route);
-                connector = () -> route.resenders().apply(OutputResenders.PATIENCE).countingRejectedAsRefused();
+                connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 Backlog<OtlpDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new OtlpWire(
@@ -156,8 +156,7 @@ public final class OutputFollowing extends HandoffFollowing {
             }
         };
         add(handoff, refused, part(config.name(), config.address(), config.onLag() == OnLag.BACKPRESSURE));
-        CopyTarget replay =
-                CopyTarget.of(config.selection(), connector, CopyTarget.RefusedRows.keptIn(refused.letters()));
+        CopyTarget replay = CopyTarget.of(config.selection(), connector, refused.letters());
         return new Running(config, directory, follower, handoff, replay);
     }
 
@@ -167,11 +166,10 @@ public final class OutputFollowing extends HandoffFollowing {
         return () -> file.map(ReloadedFiles::current).orElse(started);
     }
 
-    /// A letter has only selected rows, so none is left out when it is sent again.
     private LetterRoute.Otlp route(
             Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
         return new LetterRoute.Otlp(patience -> new OtlpResender(
-                current.get(), OtlpClients.following(current, tls, wiring.clocks()), Selection.ALL, patience,
+                current.get(), OtlpClients.following(current, tls, wiring.clocks()), patience,
                 wiring.clocks(), wiring.random()).countingFor(recipient));
     }
 

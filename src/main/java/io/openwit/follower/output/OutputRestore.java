@@ -4,10 +4,12 @@ import io.openwit.base.disk.Disk;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.handoff.AnsweredBatches;
-import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.GapReview.Obstacle;
+import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.resend.Counts;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// Sends archived batches to an output, and deletes the files of the gaps that this fills. The node may be running.
@@ -38,7 +41,7 @@ public final class OutputRestore {
     /// @param allRows whether the output's `select` is ignored
     /// @param gapsOnly whether only the batches of the output's gaps are sent
     public record Request(OutputConfig output, ArchiveSelection part, boolean allRows, boolean gapsOnly) {
-        /// The rows that the connection has to send.
+        /// The rows to send.
         public Selection selection() {
             return allRows ? output.selection().withAllRows() : output.selection();
         }
@@ -49,7 +52,7 @@ public final class OutputRestore {
     /// @param filledGaps gaps whose files were deleted
     /// @param stayingGaps one line for each reason why gaps stay
     /// @param isComplete whether the backend has all batches that were asked for
-    public record Result(ArchiveRestore.Counts counts, int filledGaps, List<String> stayingGaps, boolean isComplete) {}
+    public record Result(Counts counts, int filledGaps, List<String> stayingGaps, boolean isComplete) {}
 
     /// Lists the gaps. Those that the node leaves later are not part of this restore.
     public OutputRestore(Disk disk, ArchiveReader archive, Request request) throws IOException {
@@ -85,23 +88,25 @@ public final class OutputRestore {
 
     /// Sends the batches, waits for the answers, and reviews the gaps.
     ///
-    /// @param connection applies [Request#selection]; owned by the caller
+    /// @param to has [Request#selection]
+    /// @param resends gives the loop for the opened state
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(Resender connection, Path state, ArchiveRestore.Listener listener)
+    public Result run(Target to, Path state, Function<AnsweredBatches, Resend> resends)
             throws IOException, InterruptedException {
         GapBatches gapBatches = GapBatches.read(disk, archive, gaps);
         GapReview review = new GapReview(disk, data, archive, gapBatches);
-        ArchiveRestore restore = new ArchiveRestore(archive, request.part, scope(gapBatches), listener);
+        ArchiveRestore restore = new ArchiveRestore(
+                archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
         boolean fillsGapsInPassing = fillsGaps && !request.gapsOnly && !gaps.isEmpty();
         // Both files are locked before anything is sent.
         try (AnsweredBatches answered = open(state, request.gapsOnly);
                 AnsweredBatches ofGaps = fillsGapsInPassing ? open(stateOf(key(true)), true) : null) {
-            ArchiveRestore.Counts counts = restore.run(connection, answered);
+            Counts counts = resends.apply(answered).run(restore);
             Result result = fillsGaps
                     ? result(counts, review, removeFilled(review, answered, ofGaps == null ? answered : ofGaps))
                     : resultForOtherOutput(counts);
-            if (counts.complete() && !request.gapsOnly) {
+            if (counts.allAnswered() && !request.gapsOnly) {
                 answered.remove();
             }
             return result;
@@ -135,7 +140,7 @@ public final class OutputRestore {
         return staying;
     }
 
-    private Result result(ArchiveRestore.Counts counts, GapReview review, Map<OutputGap, Set<Obstacle>> staying)
+    private Result result(Counts counts, GapReview review, Map<OutputGap, Set<Obstacle>> staying)
             throws IOException {
         List<String> lines = linesOf(staying);
         long later = OutputGap.list(directory).stream().filter(Predicate.not(Set.copyOf(gaps)::contains)).count();
@@ -149,16 +154,10 @@ public final class OutputRestore {
     }
 
     /// The gaps are owed to another backend, or have other rows, so they all stay.
-    private Result resultForOtherOutput(ArchiveRestore.Counts counts) {
+    private Result resultForOtherOutput(Counts counts) {
         Map<OutputGap, Set<Obstacle>> staying = new LinkedHashMap<>();
         gaps.forEach(gap -> staying.put(gap, Set.of(Obstacle.OTHER_OUTPUT)));
         return new Result(counts, 0, linesOf(staying), counts.complete() && (!request.gapsOnly || gaps.isEmpty()));
-    }
-
-    private ArchiveRestore.Scope scope(GapBatches gapBatches) {
-        Selection selection = request.selection();
-        return (file, batch) -> selection.takes(file.tenant(), file.signal())
-                && (!request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty());
     }
 
     private static List<String> linesOf(Map<OutputGap, Set<Obstacle>> staying) {

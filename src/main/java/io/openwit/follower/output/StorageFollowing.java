@@ -15,7 +15,6 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.handoff.StorageDebt;
 import io.openwit.follower.handoff.StorageInside;
 import io.openwit.follower.handoff.flight.EpochNotice;
 import io.openwit.follower.handoff.flight.FlightResender;
@@ -223,10 +222,8 @@ public final class StorageFollowing extends HandoffFollowing {
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     public CopyTarget replayTo(Destination earlier) {
-        Destination to = StorageDebt.choose(endpoints(), earlier, false).orElse(earlier);
-        return CopyTarget.of(
-                Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
-                CopyTarget.RefusedRows.keptIn(letters.letters()));
+        Destination to = earlier.among(endpoints()).orElse(earlier);
+        return CopyTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), letters.letters());
     }
 
     public EndpointHistory history() {

@@ -18,10 +18,13 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Counts;
+import io.openwit.follower.resend.HeardLines;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.Target;
 import io.openwit.guards.Effort;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
@@ -58,6 +61,7 @@ class ArchiveFilesTest {
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private final List<ArchiveDamage> damages = new ArrayList<>();
     private final List<String> refusals = new ArrayList<>();
+    private final List<String> unsent = new ArrayList<>();
     private long resumed;
     private long maxInFlightBytes = 1 << 20;
     private long mostBatches = 1_000;
@@ -226,7 +230,7 @@ class ArchiveFilesTest {
         drain();
 
         try (FakeStorage storage = new FakeStorage(0)) {
-            ArchiveRestore.Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(counts.complete()).isTrue();
             assertThat(counts.answered()).isEqualTo(3);
@@ -318,7 +322,7 @@ class ArchiveFilesTest {
             assertThat(answeredBefore).isPositive().isLessThan(20);
 
             storage.react((id, answers) -> answers.answer(id));
-            ArchiveRestore.Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(resumed).isEqualTo(answeredBefore);
             assertThat(counts.complete()).isTrue();
@@ -348,7 +352,7 @@ class ArchiveFilesTest {
                 }
                 answers.answer(id);
             });
-            ArchiveRestore.Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(counts.answered()).isEqualTo(5);
             assertThat(counts.refused()).isEqualTo(1);
@@ -419,13 +423,13 @@ class ArchiveFilesTest {
         Files.write(stream, bytes);
 
         try (FakeStorage storage = new FakeStorage(0)) {
-            ArchiveRestore.Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(storage.received().stream().flatMap(batch -> batch.texts().stream())).containsExactly("a");
-            assertThat(counts.damaged()).isEqualTo(1);
+            assertThat(counts.unsent()).isEqualTo(1);
             assertThat(counts.complete()).isFalse();
         }
-        assertThat(damages).extracting(ArchiveDamage::rows).containsExactly(1L);
+        assertThat(unsent).singleElement().asString().contains(", 1 rows lost: ");
     }
 
     private static final Acknowledge PER_BATCH = Acknowledge.PER_BATCH;
@@ -465,34 +469,17 @@ class ArchiveFilesTest {
         return data.resolve("restore.state");
     }
 
-    private ArchiveRestore.Counts restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
+    private Counts restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
             throws Exception {
         HandoffConfig config = new HandoffConfig(
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
                 Duration.ofSeconds(3));
-        ArchiveRestore.Listener listener = new ArchiveRestore.Listener() {
-            @Override
-            public void resumed(long batches) {
-                resumed = batches;
-            }
-
-            @Override
-            public void damaged(ArchiveDamage damage) {
-                damages.add(damage);
-            }
-
-            @Override
-            public void refused(String why) {
-                refusals.add(why);
-            }
-
-            @Override
-            public void sent(ArchiveRestore.Counts counts) {}
-        };
-        try (Resender endpoint = new FlightResender(config, new RealClocks())) {
-            return new ArchiveRestore(reader(), selection, RestoreShare.all(), listener)
-                    .run(endpoint, new FileDisk(), state());
-        }
+        BatchSource source =
+                new ArchiveRestore(reader(), selection, RestoreShare.all(), Target.storage(config, new RealClocks()));
+        return ArchiveRestore.toStorage(source, config.endpoint(), new FileDisk(), state(), answered -> {
+            resumed = answered.size();
+            return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));
+        });
     }
 
     private List<Path> streams() throws IOException {

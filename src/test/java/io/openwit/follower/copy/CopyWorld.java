@@ -23,6 +23,8 @@ import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.CopyTarget;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
+import io.openwit.follower.resend.HeardLines;
+import io.openwit.follower.resend.Resend;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -405,29 +407,10 @@ final class CopyWorld implements AutoCloseable {
     Replayed replay(TestBucket store, ObjectUrl source) {
         Replayed found = new Replayed(new TestRecipient(), new TestRecipient(), new ArrayList<>());
         try {
-            new LostCopy(store, source, Runnable::run, clocks).replay(new LostCopy.Ways() {
-                @Override
-                public Optional<CopyTarget> toEndpoint(Destination endpoint, List<Destination> all) {
-                    return Optional.of(found.storage.target((_, _) -> false));
-                }
-
-                @Override
-                public Optional<CopyTarget> toOutput(String name) {
-                    return Optional.of(found.output.target((_, _) -> false));
-                }
-            }, new LostCopy.Listener() {
-                @Override
-                public void damaged(String line) {
-                    found.problems.add(line);
-                }
-
-                @Override
-                public void undelivered(String why) {
-                    found.problems.add(why);
-                }
-
-                @Override
-                public void answered(LostCopy.Counts counts) {}
+            LostCopy lost = new LostCopy(store, source, Runnable::run);
+            new Resend(Optional.empty(), new HeardLines(found.problems, found.problems)).run(resend -> {
+                lost.toStorage(Map.of(ENDPOINT, found.storage.way())).read(resend);
+                lost.toOutput(OUTPUT, found.output.way()).read(resend);
             });
         } catch (IOException | InterruptedException e) {
             throw new AssertionError("the replay broke off", e);

@@ -5,18 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.CopyTarget;
+import io.openwit.follower.resend.Target;
 import io.openwit.wire.columnar.read.BatchOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -32,9 +33,6 @@ final class TestRecipient implements Resender {
     boolean isAway;
     Predicate<List<String>> refuses = _ -> false;
 
-    private AnswerListener answers = AnswerListener.NONE;
-    private Consumer<String> refusals = _ -> {};
-
     record Taken(BatchId id, Optional<Origin> origin, List<String> rows) {}
 
     List<String> rows() {
@@ -42,7 +40,11 @@ final class TestRecipient implements Resender {
     }
 
     CopyTarget target(CopyTarget.RefusedRows refused) {
-        return CopyTarget.of(Selection.ALL, () -> this, refused);
+        return new CopyTarget(way(), Optional.empty(), refused);
+    }
+
+    Target way() {
+        return new Target(Selection.ALL, () -> this);
     }
 
     static List<String> texts(ByteBuffer sealed) throws IOException {
@@ -53,29 +55,27 @@ final class TestRecipient implements Resender {
     }
 
     @Override
-    public String endpoint() {
-        return "grpc://recipient:9401";
+    public RowResults results() {
+        return RowResults.NONE;
     }
 
     @Override
-    public void listen(AnswerListener newAnswers, Consumer<String> newRefusals) {
-        answers = newAnswers;
-        refusals = newRefusals;
-    }
+    public void giveUp() {}
 
     @Override
-    public void send(BatchId id, Optional<Origin> origin, TenantId tenant, Signal signal, int rows, ByteBuffer messages)
-            throws IOException {
+    public void send(KeptBatch batch, Listener listener) throws IOException {
         if (isAway) {
             throw new IOException("the recipient is away");
         }
-        List<String> texts = texts(messages);
-        assertThat(texts).hasSize(rows);
+        List<String> texts = texts(batch.sealed());
+        assertThat(texts).hasSize(batch.rows());
         if (refuses.test(texts)) {
-            refusals.accept(endpoint() + " refuses batch " + id + ": too ugly");
+            String endpoint = "grpc://recipient:9401";
+            String why = endpoint + " refuses batch " + batch.id() + ": too ugly";
+            listener.answered(new Answer.Refused(batch, endpoint, why, false, new BitSet(), batch.allRows()));
         } else {
-            taken.add(new Taken(id, origin, texts));
-            answers.answered(id);
+            taken.add(new Taken(batch.id(), batch.origin(), texts));
+            listener.answered(new Answer.Taken(batch));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.openwit.follower.handoff;
 
+import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.output.WalReplay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -10,7 +12,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.resend.Counts;
+import io.openwit.follower.resend.HeardLines;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.Target;
 import io.openwit.pipeline.Ended;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -58,7 +63,7 @@ class WalReplayTest {
     @TempDir
     Path dir;
 
-    private final List<Damage> damages = new ArrayList<>();
+    private final List<String> damages = new ArrayList<>();
     private final List<String> undelivered = new ArrayList<>();
     private FollowedWal wal;
     private FakeStorage storage;
@@ -87,7 +92,7 @@ class WalReplayTest {
         Path copy = copy();
         Map<String, String> before = contentsOf(copy);
 
-        WalReplay.Counts counts = replay(copy, storage);
+        Counts counts = replay(copy, storage);
 
         assertThat(counts.complete()).isTrue();
         assertThat(counts.batches()).isEqualTo(2);
@@ -135,11 +140,12 @@ class WalReplayTest {
         Files.delete(copy.resolve("000001.wal"));
         Files.delete(copy.resolve("000003.wal"));
 
-        WalReplay.Counts counts = replay(copy, storage);
+        Counts counts = replay(copy, storage);
 
         assertThat(counts.complete()).isFalse();
         assertThat(storage.timesReceived()).containsOnlyKeys(expected);
-        assertThat(damages).extracting(Damage::file).containsExactly("000001.wal", "000002.wal", "000003.wal");
+        assertThat(damages).extracting(line -> line.split(" ", 2)[0])
+                .containsExactly("000001.wal", "000002.wal", "000003.wal");
     }
 
     @Test
@@ -153,11 +159,11 @@ class WalReplayTest {
             segment.truncate(fourth.offset() + 500);
         }
 
-        WalReplay.Counts counts = replay(copy, storage);
+        Counts counts = replay(copy, storage);
 
         assertThat(counts.answered()).isEqualTo(3);
         assertThat(counts.complete()).isFalse();
-        assertThat(damages).singleElement().extracting(Damage::what).asString()
+        assertThat(damages).singleElement().asString()
                 .contains("the end of the WAL is missing");
     }
 
@@ -197,7 +203,7 @@ class WalReplayTest {
 
         storage.react((id, answers) -> answers.answer(id));
         try (AnsweredBatches before = AnsweredBatches.open(new FileDisk(), state, "x")) {
-            WalReplay.Counts counts = replay(copy, Map.of("any", storage), Optional.of(before));
+            Counts counts = replay(copy, Map.of("any", storage), Optional.of(before));
             assertThat(counts.answeredBefore()).isEqualTo(2);
             assertThat(counts.answered()).isEqualTo(4);
             assertThat(counts.complete()).isTrue();
@@ -216,7 +222,7 @@ class WalReplayTest {
             answers.answer(id);
         });
 
-        WalReplay.Counts counts = replay(copy(), storage);
+        Counts counts = replay(copy(), storage);
 
         assertThat(counts.answered()).isEqualTo(2);
         assertThat(counts.refused()).isEqualTo(1);
@@ -348,11 +354,11 @@ class WalReplayTest {
         Files.write(file, bytes);
     }
 
-    private WalReplay.Counts replay(Path wal, FakeStorage to) throws Exception {
+    private Counts replay(Path wal, FakeStorage to) throws Exception {
         return replay(wal, Map.of("any", to), Optional.empty());
     }
 
-    private WalReplay.Counts replay(Path wal, Map<String, FakeStorage> endpoints, Optional<AnsweredBatches> before)
+    private Counts replay(Path wal, Map<String, FakeStorage> endpoints, Optional<AnsweredBatches> before)
             throws Exception {
         damages.clear();
         undelivered.clear();
@@ -365,26 +371,9 @@ class WalReplayTest {
                             endpoint, Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20, Duration.ofSeconds(10)));
         });
         FileDisk disk = new FileDisk();
-        WalReplay.Listener listener = new WalReplay.Listener() {
-            @Override
-            public void damaged(Damage damage) {
-                damages.add(damage);
-            }
-
-            @Override
-            public void undelivered(String why) {
-                undelivered.add(why);
-            }
-
-            @Override
-            public void sent(WalReplay.Counts counts) {}
-        };
-        WalVerifier verifier = new WalVerifier(disk, wal);
-        StorageDebt debt = new StorageDebt(
-                disk, verifier, List.copyOf(configs.keySet()), to -> new FlightResender(configs.get(to), CLOCKS),
-                listener::undelivered);
-        try (WalReplay replay = new WalReplay(verifier, debt, before, listener)) {
-            return replay.run();
-        }
+        Map<Destination, Target> targets = new LinkedHashMap<>();
+        configs.forEach((to, config) -> targets.put(to, Target.storage(config, CLOCKS)));
+        return new Resend(before, new HeardLines(damages, undelivered))
+                .run(WalReplay.toStorage(disk, new WalVerifier(disk, wal), targets));
     }
 }

@@ -1,17 +1,17 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.follower.handoff.Resender.Answer;
 import java.util.function.Consumer;
 
 /// Listens to a Flight endpoint, which takes no batch in part.
-public record WholeAnswers(Consumer<BatchId> onAnswer) implements Resender.AnswerListener {
+public record WholeAnswers(Consumer<BatchId> onAnswer, Consumer<String> onRefusal) implements Resender.Listener {
     @Override
-    public void answered(BatchId id) {
-        onAnswer.accept(id);
-    }
-
-    @Override
-    public void answeredInPart(BatchId id) {
-        throw new AssertionError("batch " + id + " was taken in part");
+    public void answered(Answer answer) {
+        switch (answer) {
+            case Answer.Taken(KeptBatch batch) -> onAnswer.accept(batch.id());
+            case Answer.Refused refusal -> onRefusal.accept(refusal.why());
+            case Answer.TakenInPart _,Answer.Unfinished _ -> throw new AssertionError("taken in part: " + answer);
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.FlightResender;
@@ -147,10 +148,11 @@ class RetentionTest {
             List<String> refused = new ArrayList<>();
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port(), false));
             try (Resender restore = new FlightResender(config, RunningStorage.CLOCKS)) {
-                restore.listen(new WholeAnswers(answered::add), refused::add);
                 for (int day = 4; day <= 7; day++) {
-                    restore.send(BatchId.parse(id(day)), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
+                    KeptBatch kept = new KeptBatch(
+                            BatchId.parse(id(day)), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                             SealedLogs.of("acme", 2, "d" + day, SealedLogs.MIDNIGHT + (day - 1) * DAY));
+                    restore.send(kept, new WholeAnswers(answered::add, refused::add));
                 }
                 restore.awaitAnswers();
             }

@@ -17,6 +17,7 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -334,8 +335,9 @@ class TwoNodesTest {
                     int rows = frame.header().rows() - frame.duplicates();
                     if (rows > 0 && random.nextBoolean()) {
                         BatchHeader header = frame.header();
-                        delivery.send(
+                        KeptBatch kept = new KeptBatch(
                                 frame.id(), frame.origin(), header.tenant(), header.signal(), rows, unique.of(frame));
+                        delivery.send(kept, _ -> {});
                     }
                 }
                 delivery.awaitAnswers();

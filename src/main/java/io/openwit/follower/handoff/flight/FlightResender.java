@@ -2,26 +2,23 @@ package io.openwit.follower.handoff.flight;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.model.Wakeup;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /// The [Resender] for an Arrow Flight endpoint.
 ///
@@ -46,12 +43,12 @@ public final class FlightResender implements Resender {
     /// The open streams, one a signal.
     private final Map<Signal, PutStream<Sent>> streams = new EnumMap<>(Signal.class);
 
-    private AnswerListener onAnswer = AnswerListener.NONE;
-    private Consumer<String> onRefusal = why -> {};
+    private long takenRows;
+    private long refusedRows;
     private long inFlightBytes;
     private long heardAtNanos;
 
-    private record Sent(BatchId id, Signal signal, OutgoingBatch messages, int bytes) {}
+    private record Sent(KeptBatch kept, Listener listener, OutgoingBatch messages, int bytes) {}
 
     /// @throws IOException the token file cannot be read
     public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
@@ -65,37 +62,23 @@ public final class FlightResender implements Resender {
     }
 
     @Override
-    public String endpoint() {
-        return endpoint;
+    public RowResults results() {
+        return new RowResults(takenRows, refusedRows, 0, "");
     }
 
     @Override
-    public void listen(AnswerListener answers, Consumer<String> refusals) {
-        onAnswer = answers;
-        onRefusal = refusals;
-    }
-
-    @Override
-    public void send(
-            BatchId id, Optional<Origin> origin, TenantId tenant, Signal signal, int rows, ByteBuffer messages)
+    public void send(KeptBatch kept, Listener listener)
             throws IOException, MalformedBatchException, InterruptedException {
         BatchMetadata metadata = new BatchMetadata(
-                id,
-                tenant,
-                signal,
-                rows,
-                Optional.of(id.node()),
-                BatchMetadata.REPLAY,
-                Optional.empty(),
-                origin,
-                Optional.empty());
-        OutgoingBatch flight = sentRows.messages(messages, metadata);
-        Sent batch = new Sent(id, signal, flight, flight.bytes());
+                kept.id(), kept.tenant(), kept.signal(), kept.rows(), Optional.of(kept.id().node()),
+                BatchMetadata.REPLAY, Optional.empty(), kept.origin(), Optional.empty());
+        OutgoingBatch flight = sentRows.messages(kept.sealed().duplicate(), metadata);
+        Sent batch = new Sent(kept, listener, flight, flight.bytes());
         if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {
             // Only the end of a stream makes room.
             streams.values().forEach(PutStream::finish);
         }
-        await(() -> !isFinishing(signal) && hasRoomFor(batch));
+        await(() -> !isFinishing(kept.signal()) && hasRoomFor(batch));
         put(batch);
     }
 
@@ -115,23 +98,28 @@ public final class FlightResender implements Resender {
     }
 
     @Override
+    public void giveUp() {
+        close();
+    }
+
+    @Override
     public void close() {
         streams.values().forEach(stream -> stream.cancel("the sender is stopping"));
         connection.close();
     }
 
     /// Ends all streams, so that the owner's thread fails with an [IOException]. Thread-safe.
-    void abort() {
+    public void abort() {
         connection.close();
     }
 
     private PutStream<Sent> put(Sent batch) throws IOException, InterruptedException {
-        PutStream<Sent> stream = readyStream(batch.signal);
+        PutStream<Sent> stream = readyStream(batch.kept.signal());
         if (inFlightBytes == 0) {
             heardAtNanos = clocks.monotonicNanos();
         }
         inFlightBytes += batch.bytes;
-        stream.send(batch.id.toString(), batch, batch.messages);
+        stream.send(batch.kept.id().toString(), batch, batch.messages);
         stream.flush();
         if (config.acknowledge() == Acknowledge.PER_STREAM && stream.sent() >= config.streamBatches()) {
             stream.finish();
@@ -185,7 +173,8 @@ public final class FlightResender implements Resender {
             PutStream<Sent> stream = event.stream();
             for (Sent taken : taken(event)) {
                 inFlightBytes -= taken.bytes;
-                onAnswer.answered(taken.id);
+                takenRows += taken.kept.rows();
+                taken.listener.answered(new Answer.Taken(taken.kept));
             }
             if (event instanceof PutStream.Event.Ended<Sent> ended) {
                 streams.values().remove(stream);
@@ -219,8 +208,11 @@ public final class FlightResender implements Resender {
         }
         unanswered.forEach(batch -> inFlightBytes -= batch.bytes);
         if (unanswered.size() == 1) {
-            onRefusal.accept(
-                    endpoint + " refuses batch " + unanswered.getFirst().id + ": " + FlightConnection.words(status));
+            KeptBatch kept = unanswered.getFirst().kept;
+            String why = endpoint + " refuses batch " + kept.id() + ": " + FlightConnection.words(status);
+            refusedRows += kept.rows();
+            unanswered.getFirst().listener.answered(
+                    new Answer.Refused(kept, endpoint, why, false, new BitSet(), kept.allRows()));
             return;
         }
         for (Sent suspect : unanswered) {
@@ -231,6 +223,6 @@ public final class FlightResender implements Resender {
     /// Sends a batch on a stream of its own, so that a refusal names it.
     private void sendAlone(Sent batch) throws IOException, InterruptedException {
         put(batch).finish();
-        await(() -> !streams.containsKey(batch.signal));
+        await(() -> !streams.containsKey(batch.kept.signal()));
     }
 }

@@ -2,15 +2,12 @@ package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.model.Wakeup;
-import io.openwit.follower.handoff.AnsweredBatches;
-import io.openwit.follower.handoff.OutputResender;
+import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Resender;
-import io.openwit.follower.handoff.select.Selection;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,14 +19,15 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/// The [Resender] for an OTLP backend. It retries, halves and narrows down as the output itself does. A batch is answered
-/// if the backend has taken all of its selected rows.
+/// The [Resender] for an OTLP backend. It retries, halves and narrows down as the output itself does.
 ///
 /// Owned by one thread, which waits in here.
-public final class OtlpResender implements OutputResender {
+public final class OtlpResender implements Resender {
+    /// A replay or a restore ends if the backend fails for this long.
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
+
     /// The sealed batches that are held in memory; a larger one is held alone.
     private static final long MAX_HELD_BYTES = 4 << 20;
 
@@ -39,7 +37,6 @@ public final class OtlpResender implements OutputResender {
     private static final int THROTTLED_PATIENCES = 6;
 
     private final String endpoint;
-    private final Selection selection;
     private final Duration patience;
     private final Clocks clocks;
     private final Wakeup wakeup = new Wakeup();
@@ -47,10 +44,6 @@ public final class OtlpResender implements OutputResender {
     private final Queue<HeldBatch> finished = new ArrayDeque<>();
     private final Set<HeldBatch> held = new LinkedHashSet<>();
 
-    private AnswerListener onAnswer = AnswerListener.NONE;
-    private Consumer<String> onRefusal = _ -> {};
-    private Optional<PartListener> onPart = Optional.empty();
-    private Optional<AnsweredBatches> state = Optional.empty();
     private Optional<Recipient.Output> counted = Optional.empty();
     private boolean countsRejectedAsRefused;
     private long heldBytes;
@@ -82,12 +75,10 @@ public final class OtlpResender implements OutputResender {
     public OtlpResender(
             OtlpEndpoint endpoint,
             OtlpClient client,
-            Selection selection,
             Duration patience,
             Clocks clocks,
             RandomGenerator random) {
         this.endpoint = endpoint.toString();
-        this.selection = selection;
         this.patience = patience;
         this.clocks = clocks;
         progressNanos = clocks.monotonicNanos();
@@ -130,25 +121,8 @@ public final class OtlpResender implements OutputResender {
         failure = "";
     }
 
-    @Override
     public String endpoint() {
         return endpoint;
-    }
-
-    @Override
-    public void listen(AnswerListener answers, Consumer<String> refusals) {
-        onAnswer = answers;
-        onRefusal = refusals;
-    }
-
-    @Override
-    public void listenToParts(PartListener parts) {
-        onPart = Optional.of(parts);
-    }
-
-    @Override
-    public void resume(AnsweredBatches answered) {
-        state = Optional.of(answered);
     }
 
     /// Counts the rows that are taken, rejected or repeated in the metrics of an output.
@@ -169,33 +143,20 @@ public final class OtlpResender implements OutputResender {
         wakeup.wake();
     }
 
-    /// Rows that the backend has taken so far.
-    public long takenRows() {
-        return takenRows;
-    }
-
     @Override
     public RowResults results() {
         return new RowResults(takenRows, refusedRows, rejectedRows, rejection);
     }
 
-    /// One line about the rows that a `partial_success` has rejected; empty if there are none.
-    public Optional<String> rejections() {
-        return rejectedRows == 0
-                ? Optional.empty()
-                : Optional.of(endpoint + " has rejected " + rejectedRows + " rows without naming them: " + rejection);
-    }
-
     @Override
-    public void send(BatchId id, Optional<Origin> origin, TenantId tenant, Signal signal, int rows, ByteBuffer messages)
-            throws IOException, InterruptedException {
-        await(() -> heldBytes == 0 || heldBytes + messages.remaining() <= MAX_HELD_BYTES);
+    public void send(KeptBatch kept, Listener listener) throws IOException, InterruptedException {
+        await(() -> heldBytes == 0 || heldBytes + kept.sealed().remaining() <= MAX_HELD_BYTES);
         long now = clocks.monotonicNanos();
         if (heldBytes == 0) {
             progressed(now);
         }
-        heldBytes += messages.remaining();
-        HeldBatch batch = new HeldBatch(id, tenant, signal, messages);
+        heldBytes += kept.sealed().remaining();
+        HeldBatch batch = new HeldBatch(kept, listener);
         held.add(batch);
         sender.add(batch, now);
     }
@@ -234,30 +195,9 @@ public final class OtlpResender implements OutputResender {
 
     private void report() throws IOException {
         for (HeldBatch batch = finished.poll(); batch != null; batch = finished.poll()) {
-            heldBytes -= batch.messages.remaining();
+            heldBytes -= batch.sealed().remaining();
             held.remove(batch);
-            if (!batch.refusal.isEmpty()) {
-                onRefusal.accept(batch.refusal);
-                reportPart(batch);
-            } else if (batch.mayLackRows) {
-                onAnswer.answeredInPart(batch.id);
-                recordOwed(batch);
-            } else {
-                onAnswer.answered(batch.id);
-            }
-        }
-    }
-
-    private void reportPart(HeldBatch batch) throws IOException {
-        if (onPart.isPresent() && !batch.taken.isEmpty()) {
-            onPart.get().takenInPart(batch.id, batch.sealed(), batch.taken);
-        }
-        recordOwed(batch);
-    }
-
-    private void recordOwed(HeldBatch batch) throws IOException {
-        if (state.isPresent() && !batch.taken.isEmpty() && !batch.owed.isEmpty()) {
-            state.get().owe(batch.id, batch.owed);
+            batch.listener.answered(batch.answer());
         }
     }
 
@@ -266,7 +206,9 @@ public final class OtlpResender implements OutputResender {
         close(); // it waits for the answers that are on their way
         report();
         for (HeldBatch batch : held) {
-            reportPart(batch);
+            if (!batch.taken.isEmpty()) {
+                batch.listener.answered(new Answer.Unfinished(batch.kept, batch.taken, batch.owed));
+            }
         }
         held.clear();
     }
@@ -280,10 +222,8 @@ public final class OtlpResender implements OutputResender {
     }
 
     private final class HeldBatch implements OwedBatch {
-        private final BatchId id;
-        private final TenantId tenant;
-        private final Signal signal;
-        private final ByteBuffer messages;
+        private final KeptBatch kept;
+        private final Listener listener;
         private final BitSet taken = new BitSet();
 
         /// The wanted rows that the backend may lack. A `partial_success` names none, so its whole request stays owed.
@@ -295,28 +235,34 @@ public final class OtlpResender implements OutputResender {
         /// Empty if the backend has taken all rows.
         private String refusal = "";
 
+        private boolean isRejection;
         private boolean mayLackRows;
 
-        HeldBatch(BatchId id, TenantId tenant, Signal signal, ByteBuffer messages) {
-            this.id = id;
-            this.tenant = tenant;
-            this.signal = signal;
-            this.messages = messages;
+        HeldBatch(KeptBatch kept, Listener listener) {
+            this.kept = kept;
+            this.listener = listener;
+        }
+
+        Answer answer() {
+            if (!refusal.isEmpty()) {
+                return new Answer.Refused(kept, endpoint, refusal, isRejection, taken, owed);
+            }
+            return mayLackRows ? new Answer.TakenInPart(kept, owed) : new Answer.Taken(kept);
         }
 
         @Override
         public BatchId id() {
-            return id;
+            return kept.id();
         }
 
         @Override
         public TenantId tenant() {
-            return tenant;
+            return kept.tenant();
         }
 
         @Override
         public Signal signal() {
-            return signal;
+            return kept.signal();
         }
 
         @Override
@@ -326,17 +272,13 @@ public final class OtlpResender implements OutputResender {
 
         @Override
         public ByteBuffer sealed() {
-            return messages.duplicate();
+            return kept.sealed().duplicate();
         }
 
         @Override
         public BitSet wanted(SealedRows rows) {
-            BitSet wanted = new BitSet();
-            wanted.set(0, selection.takes(tenant, signal) ? rows.rows() : 0);
-            selection.narrow(rows, wanted);
-            state.flatMap(known -> known.owedRows(id)).ifPresent(wanted::and);
-            owed.or(wanted);
-            return wanted;
+            owed.set(0, rows.rows());
+            return (BitSet) owed.clone();
         }
 
         @Override
@@ -354,8 +296,9 @@ public final class OtlpResender implements OutputResender {
             if (isTaken && !hasLastRejected) {
                 owed.andNot(rows);
             }
-            if (hasLastRejectedAll && onPart.isPresent()) {
-                refusal = endpoint + " rejects rows of batch " + id + ": " + rejection; // the listener keeps them
+            if (hasLastRejectedAll) {
+                isRejection = true;
+                refusal = endpoint + " rejects rows of batch " + id() + ": " + rejection;
             } else if (isTaken) {
                 taken.or(rows);
             }
@@ -365,14 +308,16 @@ public final class OtlpResender implements OutputResender {
         public void finished(BitSet refused, String why) {
             refusedRows += refused.cardinality();
             if (!refused.isEmpty()) {
-                refusal = endpoint + " refuses " + refused.cardinality() + " rows of batch " + id + ": " + why;
+                isRejection = false;
+                refusal = endpoint + " refuses " + refused.cardinality() + " rows of batch " + id() + ": " + why;
             }
             finished.add(this);
         }
 
         @Override
         public void unreadable(String why) {
-            refusal = "batch " + id + ": " + why;
+            isRejection = false;
+            refusal = "batch " + id() + ": " + why;
             finished.add(this);
         }
     }

@@ -16,8 +16,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.letters.LetterResend;
 import io.openwit.follower.letters.LetterRoute;
 import io.openwit.follower.letters.RecipientLetters;
 import java.io.IOException;
@@ -152,7 +152,7 @@ class OtlpRedriveTest {
         assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
     }
 
-    private Redrive.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend) throws Exception {
+    private LetterResend.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend) throws Exception {
         OtlpClient client = new OtlpClient() {
             @Override
             public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
@@ -184,9 +184,9 @@ class OtlpRedriveTest {
         };
         OtlpEndpoint endpoint = OtlpEndpoint.at(URI.create("http://127.0.0.1:1"));
         try (OtlpResender resender =
-                new OtlpResender(endpoint, client, Selection.ALL, PATIENCE, hurried, new SplittableRandom(1))) {
+                new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(new Recipient.Output("out", "", Selection.ALL, output.telemetry.metrics()));
-            return Redrive.of(resender, output.letters, chosen);
+            return LetterResend.of(resender, output.letters, chosen);
         }
     }
 }

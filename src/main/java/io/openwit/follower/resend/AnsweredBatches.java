@@ -1,10 +1,11 @@
-package io.openwit.follower.handoff;
+package io.openwit.follower.resend;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
+import io.openwit.follower.handoff.BatchIds;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -130,6 +131,10 @@ public final class AnsweredBatches implements Closeable {
         CRC32C crc = new CRC32C();
         crc.update(text.getBytes(US_ASCII));
         return text + CHECKSUM + Long.toHexString(crc.getValue());
+    }
+
+    public Path path() {
+        return path;
     }
 
     /// Number of acknowledged batches, including those of earlier runs.

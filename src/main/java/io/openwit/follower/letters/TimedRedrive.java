@@ -1,13 +1,12 @@
-package io.openwit.follower.handoff.flight;
+package io.openwit.follower.letters;
 
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.flight.FlightResender;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -52,7 +51,6 @@ public final class TimedRedrive implements Stepper {
     private final Semaphore sending;
     private final long giveUpAfterNanos;
     private final Clocks clocks;
-    private final Wakeup wakeup = new Wakeup();
 
     /// When each letter is sent next, by the wall clock.
     private final Map<BatchId, Long> dueNanos = new HashMap<>();
@@ -91,7 +89,6 @@ public final class TimedRedrive implements Stepper {
         if (delivery != null) {
             delivery.abort();
         }
-        wakeup.wake();
     }
 
     @Override
@@ -123,14 +120,15 @@ public final class TimedRedrive implements Stepper {
     }
 
     private void send(BatchLetter letter) throws IOException, InterruptedException {
-        try (FlightResender delivery = new FlightResender(way.apply(letter), clocks)) {
+        HandoffConfig config = way.apply(letter);
+        try (FlightResender delivery = new FlightResender(config, clocks)) {
             current = delivery;
             if (stopped) {
                 return;
             }
-            if (!Redrive.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
+            if (!LetterResend.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
                 onTaken.accept(letter);
-                LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + delivery.endpoint());
+                LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + config.endpoint());
             }
         }
     }
@@ -176,10 +174,5 @@ public final class TimedRedrive implements Stepper {
         return ageMinutes < LAST_DOUBLED_MINUTES
                 ? Math.max(1, Long.highestOneBit(ageMinutes) * 2)
                 : (ageMinutes / HOUR_MINUTES + 1) * HOUR_MINUTES;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 }

@@ -1,4 +1,4 @@
-package io.openwit.follower.handoff;
+package io.openwit.follower.resend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.openwit.follower.handoff.flight;
+package io.openwit.follower.letters;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

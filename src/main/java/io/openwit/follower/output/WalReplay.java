@@ -1,0 +1,180 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Origin;
+import io.openwit.follower.handoff.ChosenRows;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.OwedBatches;
+import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.Target;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
+import io.openwit.wal.WalVerifier.Damage;
+import io.openwit.wal.WalVerifier.StoredBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// The batches that a lost node still owes to storage or to an output, in its WAL or in a copy of that directory. The
+/// files are only read. If one of several endpoints fails, the others still get theirs. The progress counts bytes.
+public final class WalReplay implements BatchSource {
+    private final WalVerifier wal;
+
+    /// The position before which nothing is owed.
+    private final WalPosition first;
+
+    private final Collection<Target> targets;
+    private final Debt debt;
+
+    private interface Debt {
+        /// Announces the batch if it is owed; empty if it is not to be sent.
+        Optional<Way> wayOf(StoredBatch batch, Resend resend);
+    }
+
+    /// Where a batch goes, and which of its rows.
+    private record Way(Target to, BitSet rows) {}
+
+    /// The [OwedBatches], divided among the endpoints that an operator names as [Destination#among] says.
+    public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<Destination, Target> endpoints)
+            throws IOException {
+        OwedBatches owed = OwedBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
+        Set<Destination> unnamed = new HashSet<>();
+        return new WalReplay(wal, owed.first(), endpoints.values(), (batch, resend) -> {
+            Destination owner = owed.owedTo(batch).orElse(null);
+            if (owner == null || !resend.wants(batch.id())) {
+                return Optional.empty();
+            }
+            Optional<Destination> named = owner.among(endpoints.keySet(), owed::isOneOfSeveral);
+            if (named.isEmpty() && unnamed.add(owner)) {
+                resend.undelivered("the batches of the node's endpoint " + owner + " are not sent: add --endpoint "
+                        + owner.name() + "=grpc://HOST:PORT");
+            }
+            return named.map(endpoints::get).map(to -> new Way(to, batch.keep()));
+        });
+    }
+
+    /// The rows behind an output's position, except what its [ProgressFile] shows as taken or done.
+    ///
+    /// @param progress empty for a Flight endpoint, which drops the batches that it has
+    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress, Target to) {
+        return new WalReplay(wal, first, List.of(to), (batch, resend) -> {
+            if (!to.selection().takes(batch.header().tenant(), batch.header().signal())) {
+                return Optional.empty();
+            }
+            BitSet rows = batch.keep();
+            progress.ifPresent(known -> known.removeDelivered(batch.position(), batch.id(), rows));
+            return !rows.isEmpty() && resend.wants(batch.id()) ? Optional.of(new Way(to, rows)) : Optional.empty();
+        });
+    }
+
+    private WalReplay(WalVerifier wal, WalPosition first, Collection<Target> targets, Debt debt) {
+        this.wal = wal;
+        this.first = first;
+        this.targets = targets;
+        this.debt = debt;
+    }
+
+    /// The bytes of the WAL that [#read] passes. This reads the heads of all batches.
+    public long backlogBytes() throws IOException {
+        long end = wal.list().segments().stream().mapToLong(WalVerifier.SegmentReport::end).max().orElse(0);
+        return wal.firstBatch(first).map(batch -> Math.max(0, end - batch.bytes())).orElse(0L);
+    }
+
+    @Override
+    public void read(Resend resend) throws IOException, InterruptedException {
+        Reading reading = new Reading(resend);
+        wal.readBacklog(first, reading);
+        targets.forEach(to -> reading.attempt(to, _ -> resend.finish(to)));
+        if (reading.isInterrupted) {
+            throw new InterruptedException("interrupted while batches were sent");
+        }
+    }
+
+    /// Describes damage for the operator.
+    public static String lineOf(Damage damage) {
+        String rows = damage.rows() < 0
+                ? "an unknown number of rows"
+                : (damage.exact() ? "" : "at least ") + damage.rows() + (damage.rows() == 1 ? " row" : " rows");
+        return damage.file() + " at " + damage.offset()
+                + (damage.position() < 0 ? "" : " (position " + damage.position() + ")") + ", " + rows + " lost: "
+                + damage.what();
+    }
+
+    private final class Reading implements WalVerifier.BatchReader {
+        private final Resend resend;
+        private final Set<Target> working = new HashSet<>(targets);
+
+        /// Where the batch of the last call of [#wants] stands, and its way. The verifier asks twice for most batches.
+        private long position = -1;
+
+        private Optional<Way> way = Optional.empty();
+        private boolean isInterrupted;
+
+        Reading(Resend resend) {
+            this.resend = resend;
+        }
+
+        @Override
+        public boolean wants(StoredBatch batch) {
+            if (batch.position() != position) {
+                resend.passed(position < 0 ? 0 : batch.position() - position);
+                position = batch.position();
+                way = debt.wayOf(batch, resend).filter(found -> working.contains(found.to));
+            }
+            return way.isPresent();
+        }
+
+        @Override
+        public void batch(StoredBatch batch, ByteBuffer sealed) {
+            way.ifPresent(its -> attempt(its.to, _ -> send(batch, sealed, its)));
+        }
+
+        private void send(StoredBatch batch, ByteBuffer sealed, Way its) throws IOException, InterruptedException {
+            BatchHeader header = batch.header();
+            Optional<Origin> origin = header.origin().map(name -> new Origin(name, batch.duplicates()));
+            try {
+                ChosenRows rows = resend.filter().of(header.signal(), sealed, its.rows, Selection.ALL);
+                KeptBatch kept = new KeptBatch(
+                        batch.id(), origin, header.tenant(), header.signal(), rows.count(), rows.sealed());
+                resend.send(its.to, kept, rows.sealed().remaining());
+            } catch (MalformedBatchException e) {
+                damaged(new Damage(
+                        batch.file(), batch.offset(), batch.position(), its.rows.cardinality(), true,
+                        "the checksums of batch " + batch.id() + " are right, but its rows cannot be opened: "
+                                + e.getMessage()));
+            }
+        }
+
+        void attempt(Target to, BatchSource work) {
+            try {
+                if (!isInterrupted && !resend.attempt(to, work, why -> why + "; the same command sends the rest")) {
+                    working.remove(to);
+                }
+            } catch (InterruptedException _) {
+                isInterrupted = true; // ends the reading, and then the run
+            }
+        }
+
+        @Override
+        public boolean enough() {
+            return isInterrupted || working.isEmpty();
+        }
+
+        @Override
+        public void damaged(Damage damage) {
+            resend.damaged(lineOf(damage));
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package io.openwit.follower.resend;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.Resender.Answer;
+import io.openwit.follower.handoff.Resender.RowResults;
+import io.openwit.follower.handoff.UniqueRows;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/// Sends the batches of a [BatchSource] again, each under its own id, and counts what becomes of them.
+///
+/// A Flight endpoint drops the batches that it has, so a run to it may be repeated. An OTLP backend stores a repeat.
+/// So the state records each batch that is taken, and the rows that are still owed of any other batch, also after a
+/// failure or an interruption. The next run sends only the rest.
+///
+/// Besides the batches in flight, one batch is in memory at a time. Owned by one thread, and used for one run.
+public final class Resend {
+    private final Optional<AnsweredBatches> state;
+    private final Listener listener;
+    private final UniqueRows filter = new UniqueRows();
+    private final Map<Target, Resender> connections = new LinkedHashMap<>();
+
+    /// A source that reads a place twice finds the same damage again.
+    private final Set<String> damages = new HashSet<>();
+
+    private RowResults ofClosedConnections = RowResults.NONE;
+    private long batches;
+    private long answered;
+    private long answeredBefore;
+    private long refused;
+    private long sent;
+    private long failures;
+    private long rows;
+    private long bytes;
+
+    /// Is told what happens. The batch in an answer has only the rows that were sent.
+    public interface Listener extends Resender.Listener {
+        /// Called once for each place that is damaged or missing.
+        void damaged(String line);
+
+        /// Called if a recipient does not get its batches, while the others go on.
+        void undelivered(String why);
+
+        /// Called when the source has passed a batch, which may not be owed.
+        ///
+        /// @param amount since the last call, in the unit of the source
+        default void passed(long amount, Counts counts) {}
+    }
+
+    /// @param state what earlier runs have delivered; takes the answers of this run
+    public Resend(Optional<AnsweredBatches> state, Listener listener) {
+        this.state = state;
+        this.listener = listener;
+    }
+
+    /// Sends all batches, waits for the answers, and closes the connections.
+    ///
+    /// @throws IOException the source, a recipient, the state or the listener has failed
+    public Counts run(BatchSource source) throws IOException, InterruptedException {
+        try (filter) {
+            source.read(this);
+            awaitAnswers();
+            return counts();
+        } catch (IOException | InterruptedException e) {
+            for (Resender connection : connections.values()) {
+                giveUp(connection, e);
+            }
+            throw e;
+        } finally {
+            connections.values().forEach(Resender::close);
+        }
+    }
+
+    private Counts counts() {
+        return new Counts(batches, answered, answeredBefore, refused, sent, damages.size(), failures, rows, bytes);
+    }
+
+    /// What has become of the selected rows so far. Also valid after a failure.
+    public RowResults results() {
+        return connections.values().stream().map(Resender::results).reduce(ofClosedConnections, RowResults::plus);
+    }
+
+    // --- for the source
+
+    public boolean isAnswered(BatchId id) {
+        return state.isPresent() && state.get().contains(id);
+    }
+
+    /// Counts a batch as owed. Call this once for each.
+    ///
+    /// @return false if an earlier run has delivered it
+    public boolean wants(BatchId id) {
+        boolean isAnswered = isAnswered(id);
+        batches++;
+        answeredBefore += isAnswered ? 1 : 0;
+        return !isAnswered;
+    }
+
+    /// Lets the source remove duplicates within the same limit of memory.
+    public UniqueRows filter() {
+        return filter;
+    }
+
+    /// Sends the rows that the recipient selects and lacks. A batch without such rows counts as taken.
+    ///
+    /// @param batch of a tenant and a signal that the recipient takes; the state has the indexes of its rows
+    /// @param size of the batch in its source
+    /// @throws MalformedBatchException the rows cannot be opened; nothing was sent
+    public void send(Target to, KeptBatch batch, long size)
+            throws IOException, MalformedBatchException, InterruptedException {
+        BitSet wanted = batch.allRows();
+        state.flatMap(known -> known.owedRows(batch.id())).ifPresent(wanted::and);
+        boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().looksAtRows(batch.signal());
+        KeptBatch chosen =
+                isWhole ? batch : batch.with(filter.of(batch.signal(), batch.sealed(), wanted, to.selection()));
+        if (chosen.rows() == 0) {
+            hear(new Answer.Taken(chosen), wanted);
+        } else {
+            connectionTo(to).send(chosen, answer -> hear(answer, wanted));
+        }
+        sent++;
+        rows += batch.rows();
+        bytes += size;
+    }
+
+    /// Returns when every batch that was sent has its answer.
+    public void awaitAnswers() throws IOException, InterruptedException {
+        for (Resender connection : connections.values()) {
+            connection.awaitAnswers();
+        }
+    }
+
+    /// Waits for the answers of one recipient, and closes its connection.
+    public void finish(Target to) throws IOException, InterruptedException {
+        Resender connection = connections.get(to);
+        if (connection != null) {
+            connection.awaitAnswers();
+            close(to, connection);
+        }
+    }
+
+    /// Does work for one recipient, whose failure does not end the run.
+    ///
+    /// @param line describes the failure, given its message
+    /// @return false if the work has failed; the connection is closed then
+    public boolean attempt(Target to, BatchSource work, UnaryOperator<String> line) throws InterruptedException {
+        try {
+            work.read(this);
+            return true;
+        } catch (IOException e) {
+            Resender connection = connections.get(to);
+            if (connection != null) {
+                try {
+                    connection.giveUp();
+                } catch (IOException second) {
+                    failed(String.valueOf(second.getMessage()));
+                }
+                close(to, connection);
+            }
+            failed(line.apply(String.valueOf(e.getMessage())));
+            return false;
+        }
+    }
+
+    /// Reports a failure after which another run may deliver more.
+    public void failed(String why) {
+        failures++;
+        undelivered(why);
+    }
+
+    public void undelivered(String why) {
+        listener.undelivered(why);
+    }
+
+    public void damaged(String line) {
+        if (damages.add(line)) {
+            listener.damaged(line);
+        }
+    }
+
+    public void passed(long amount) {
+        listener.passed(amount, counts());
+    }
+
+    // --- connections and answers
+
+    private Resender connectionTo(Target to) throws IOException {
+        Resender connection = connections.get(to);
+        if (connection == null) {
+            connection = to.connector().connect();
+            connections.put(to, connection);
+        }
+        return connection;
+    }
+
+    private void close(Target to, Resender connection) {
+        connection.close();
+        connections.remove(to);
+        ofClosedConnections = ofClosedConnections.plus(connection.results());
+    }
+
+    /// A failure to record the last answers comes first, because the next run would repeat their rows.
+    private static void giveUp(Resender connection, Exception cause) throws IOException {
+        try {
+            connection.giveUp();
+        } catch (IOException e) {
+            e.addSuppressed(cause);
+            throw e;
+        }
+    }
+
+    /// @param sentRows the rows of the source's batch that the answer's batch has
+    private void hear(Answer answer, BitSet sentRows) throws IOException {
+        BatchId id = answer.batch().id();
+        switch (answer) {
+            case Answer.Taken _ -> {
+                if (state.isPresent()) {
+                    state.get().add(id);
+                }
+                answered++;
+            }
+            case Answer.TakenInPart part -> {
+                refused++;
+                owe(id, part.owed(), sentRows);
+            }
+            case Answer.Refused refusal -> {
+                refused++;
+                if (!refusal.taken().isEmpty()) {
+                    owe(id, refusal.owed(), sentRows);
+                }
+            }
+            case Answer.Unfinished rest -> owe(id, rest.owed(), sentRows);
+        }
+        listener.answered(answer);
+    }
+
+    private void owe(BatchId id, BitSet owed, BitSet sentRows) throws IOException {
+        if (state.isPresent() && !owed.isEmpty()) {
+            int[] indexes = sentRows.stream().toArray();
+            BitSet ofSource = new BitSet();
+            owed.stream().forEach(row -> ofSource.set(indexes[row]));
+            state.get().owe(id, ofSource);
+        }
+    }
+}

@@ -1,0 +1,8 @@
+/// The one loop that sends batches again. Read [Resend] first.
+///
+/// Each [BatchSource] stands beside the files that it reads: `WalReplay` in `output`, `ArchiveRestore` and
+/// `BucketRestore` in `archive`, `CopyReplay` in `copy`, and `LetterResend` in `letters`.
+@NullMarked
+package io.openwit.follower.resend;
+
+import org.jspecify.annotations.NullMarked;
