@@ -1,20 +1,15 @@
 package io.openwit.node;
 
-import io.openwit.admin.ConsolePage;
-import io.openwit.admin.api.ImportPages;
-import io.openwit.admin.api.RepairPage;
-import io.openwit.admin.api.SqlAnswers;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
-import io.openwit.base.process.AccessWatch;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.OtherStorage;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.MemoryPlan;
@@ -29,8 +24,6 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.publish.LakeWatch;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,7 +33,6 @@ import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.logging.Logger;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
@@ -103,7 +95,7 @@ final class StorageComponent {
         wiring.loops().start("storage-scrub", storage.scrub());
         storage.lakeWatch().ifPresent(watch -> wiring.loops().start("lake-watch", watch));
         wiring.loops().start("storage-watch", component.new Watch());
-        wiring.loops().start("storage-access", new AccessWatch(wiring.clocks(), storage::checkAccess));
+        wiring.loops().start("storage-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), storage::checkAccess));
         storage.lakeCache().ifPresent(cache -> wiring.loops().start("lake-cache", cache));
         storage.announcer().ifPresent(announcer -> wiring.loops().start("lake-announce", announcer));
         storage.startInside(component.streams);
@@ -152,10 +144,6 @@ final class StorageComponent {
         });
     }
 
-    ImportPages importPages() {
-        return new ImportPages(storage.lakeImport(), wiring.telemetry());
-    }
-
     /// The connection of this process's own handoff to the storage.
     StorageInside inside() {
         return new StorageInside(storage::connectInside, origin -> isOwnOrigin.test(origin));
@@ -174,27 +162,12 @@ final class StorageComponent {
         return storage.store();
     }
 
-    ConsolePage repairPage(Lake lake) {
-        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
-        return _ -> {
-            // This node may not have noticed the restore yet.
-            storage.lakeWatch().ifPresent(LakeWatch::round);
-            return RepairPage.of(repair.run());
-        };
-    }
-
     /// The address of the storage, for other processes.
     FlightEndpoint endpoint() {
         String host = wiring.get(StorageSettings.STORAGE_BIND).host();
         return new FlightEndpoint(
                 GossipRules.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
                 wiring.tls().door(StorageSettings.STORAGE_TLS).isPresent());
-    }
-
-    /// @param members empty if this node belongs to no cluster
-    SqlAnswers queries(Optional<Supplier<ClusterView>> members) {
-        OtherStorage others = new OtherStorage(wiring.get(NodeSettings.NODE_ID_KEY), members, storage::otherEndpoints);
-        return new SqlAnswers(storage.sql(), storage.lakeCache().isPresent() ? Optional::empty : others::warning);
     }
 
     /// Closes the door, ends the threads, and closes the files.
