@@ -2,6 +2,7 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
@@ -11,7 +12,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /// A batch that storage refused because of its content, or the rows of a batch that an output lacks for that reason.
 ///
@@ -76,9 +76,7 @@ public record BatchLetter(
     }
 
     private static String checksumOf(String fields) {
-        CRC32C crc = new CRC32C();
-        crc.update(fields.getBytes(UTF_8));
-        return Long.toHexString(crc.getValue());
+        return Integer.toHexString(Crc32cMath.of(UTF_8.encode(fields)));
     }
 
     /// @throws IllegalArgumentException the text is damaged, or is not a note

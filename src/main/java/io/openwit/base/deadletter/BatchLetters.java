@@ -2,6 +2,7 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.PacedScrub;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +23,6 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Batches that storage or one output has refused, or that an operator has set aside. Each is forced to disk before it
@@ -186,12 +187,7 @@ public final class BatchLetters implements PacedScrub.Check {
             return;
         }
         Path rows = path(batch, ROWS);
-        long bytes = 0;
-        if (disk.exists(rows)) {
-            try (DiskFile file = disk.openForReading(rows)) {
-                bytes = file.size();
-            }
-        }
+        long bytes = disk.exists(rows) ? disk.size(rows) : 0;
         String left = text.replaceAll("[^\\p{Graph}]+", " ").strip();
         left = left.substring(0, Math.min(MAX_SHOWN, left.length()));
         String what = "its note " + note + " is damaged (" + why + ")"
@@ -267,13 +263,7 @@ public final class BatchLetters implements PacedScrub.Check {
     }
 
     private static BatchLetter describing(BatchLetter letter, ByteBuffer... rows) {
-        long bytes = 0;
-        CRC32C checksum = new CRC32C();
-        for (ByteBuffer piece : rows) {
-            bytes += piece.remaining();
-            checksum.update(piece.duplicate());
-        }
-        return letter.of(bytes, (int) checksum.getValue());
+        return letter.of(Arrays.stream(rows).mapToLong(ByteBuffer::remaining).sum(), Crc32cMath.of(rows));
     }
 
     /// Replaces the rows of a letter by some of them. After a crash the letter has either the old or the new rows. Does

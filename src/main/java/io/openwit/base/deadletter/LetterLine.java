@@ -2,12 +2,13 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /// A line in a file of [InputLetters]: its place, and what its head says about it.
 ///
@@ -92,9 +93,7 @@ record LetterLine(int from, int to, State state) {
     }
 
     private static String checksum(byte[] text, int from, int to) {
-        CRC32C crc = new CRC32C();
-        crc.update(text, from, to - from);
-        return checksumField((int) crc.getValue());
+        return checksumField(Crc32cMath.of(ByteBuffer.wrap(text, from, to - from)));
     }
 
     private static String checksumField(int crc) {

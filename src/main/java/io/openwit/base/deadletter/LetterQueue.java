@@ -1,11 +1,13 @@
 package io.openwit.base.deadletter;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -28,10 +30,10 @@ public final class LetterQueue implements Stepper {
     private static final int LETTER_BYTES = 1 << 10;
 
     /// How often the directory is checked, because an operator may have moved files away.
-    private static final long LOOK_NANOS = 10_000_000_000L;
+    private static final Duration LOOK = Duration.ofSeconds(10);
 
     private final InputLetters letters;
-    private final Clocks clocks;
+    private final Job looking;
     private final Telemetry telemetry;
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
@@ -39,15 +41,13 @@ public final class LetterQueue implements Stepper {
     private final AtomicLong settled = new AtomicLong();
     private final Wakeup wakeup = new Wakeup();
     private volatile boolean full;
-    private long nextLookNanos;
 
     private record Waiting(InputLetter letter, boolean awaited, long bytes, CompletableFuture<Boolean> kept) {}
 
     public LetterQueue(InputLetters letters, Clocks clocks, Telemetry telemetry) {
         this.letters = letters;
-        this.clocks = clocks;
         this.telemetry = telemetry;
-        nextLookNanos = clocks.monotonicNanos();
+        looking = Job.every(LOOK, clocks, this::look);
     }
 
     /// Whether the queue has room for a letter without a waiting caller.
@@ -88,7 +88,7 @@ public final class LetterQueue implements Stepper {
 
     @Override
     public boolean step() {
-        look();
+        looking.step();
         List<Waiting> taken = new ArrayList<>();
         long bytes = 0;
         while (bytes < MAX_BYTES) {
@@ -139,11 +139,6 @@ public final class LetterQueue implements Stepper {
     }
 
     private void look() {
-        long now = clocks.monotonicNanos();
-        if (now - nextLookNanos < 0) {
-            return;
-        }
-        nextLookNanos = now + LOOK_NANOS;
         try {
             letters.look();
             if (full && letters.room() > 0) {

@@ -15,7 +15,6 @@ import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 
 /// Counts how often a process has died during a piece of work that each start repeats, so that such work cannot keep a
 /// node in a crash loop. Thread-safe.
@@ -186,9 +185,7 @@ public final class Attempts implements Closeable {
     }
 
     private static int checksum(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.duplicate().clear().position(Integer.BYTES));
-        return (int) crc.getValue();
+        return Crc32cMath.of(bytes.duplicate().clear().position(Integer.BYTES));
     }
 
     @Override

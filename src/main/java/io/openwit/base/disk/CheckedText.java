@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.zip.CRC32C;
 
 /// The format of small text files:
 ///
@@ -98,8 +97,6 @@ public final class CheckedText {
     }
 
     private static byte[] lastLine(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return String.format("crc32c %08x\n", crc.getValue()).getBytes(UTF_8);
+        return String.format("crc32c %08x\n", Crc32cMath.of(ByteBuffer.wrap(bytes, 0, length))).getBytes(UTF_8);
     }
 }

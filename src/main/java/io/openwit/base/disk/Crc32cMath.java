@@ -1,5 +1,8 @@
 package io.openwit.base.disk;
 
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
 /// Computes the CRC32C of joined bytes from the checksums of their parts, without reading the bytes again.
 ///
 /// A checksum is a polynomial over GF(2), with x⁰ in the highest bit. Appending n bytes multiplies it by x⁸ⁿ.
@@ -23,6 +26,15 @@ public final class Crc32cMath {
     }
 
     private Crc32cMath() {}
+
+    /// The checksum of these pieces, each from position to limit. Their positions stay.
+    public static int of(ByteBuffer... pieces) {
+        CRC32C crc = new CRC32C();
+        for (ByteBuffer piece : pieces) {
+            crc.update(piece.duplicate());
+        }
+        return (int) crc.getValue();
+    }
 
     /// The checksum of a first part followed by a second part.
     public static int join(int first, int second, int secondBytes) {

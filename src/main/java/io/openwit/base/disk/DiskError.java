@@ -16,12 +16,12 @@ public final class DiskError {
     private static final int FULL_NUMBER = 28;
     private static final int QUOTA_NUMBER = 122;
 
-    private static final List<String> BROKEN = texts("Input/output error", SystemErrors.text(BROKEN_NUMBER));
+    private static final List<String> BROKEN = texts("Input/output error", Libc.text(BROKEN_NUMBER));
     private static final List<String> FULL = texts(
             "No space left on device",
             "Disk quota exceeded",
-            SystemErrors.text(FULL_NUMBER),
-            SystemErrors.text(QUOTA_NUMBER));
+            Libc.text(FULL_NUMBER),
+            Libc.text(QUOTA_NUMBER));
 
     private DiskError() {}
 

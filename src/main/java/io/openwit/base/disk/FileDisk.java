@@ -68,9 +68,9 @@ public final class FileDisk implements Disk {
 
     @Override
     public void allocateZeros(Path path, long bytes) throws IOException {
-        if (LinuxAllocation.isThere()) {
+        if (Libc.POSIX_FALLOCATE.isThere()) {
             try (DiskFile file = create(path)) {
-                LinuxAllocation.allocate(path, bytes);
+                LinuxFile.allocate(path, bytes);
                 file.force();
                 return;
             } catch (IOException e) {
@@ -332,7 +332,7 @@ public final class FileDisk implements Disk {
 
         @Override
         public void uncache(long end) {
-            LinuxPageCache.free(path, end);
+            LinuxFile.free(path, end);
         }
 
         @Override

@@ -1,15 +1,8 @@
 package io.openwit.base.disk;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Zeroed memory off the heap. Linux is asked for pages of 2 MiB: with small pages, the address translation of a random
@@ -21,40 +14,17 @@ public final class LargeMemory implements AutoCloseable {
     private static final int PRIVATE_AND_ANONYMOUS = 0x02 | 0x20;
     private static final int MADV_HUGEPAGE = 14;
 
-    private static final Optional<Pages> PAGES =
-            System.getProperty("os.name", "").equals("Linux") ? Pages.find() : Optional.empty();
-
     private final long mapped;
     private final long mappedBytes;
     private final long address;
 
-    /// Null if the memory was mapped by [#PAGES].
+    /// Null if the memory was mapped by `mmap`.
     private final @Nullable Arena arena;
-
-    /// The system calls.
-    private record Pages(MethodHandle map, MethodHandle advise, MethodHandle unmap) {
-        static Optional<Pages> find() {
-            Optional<MethodHandle> map = call("mmap", FunctionDescriptor.of(
-                    JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
-            Optional<MethodHandle> advise =
-                    call("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
-            Optional<MethodHandle> unmap = call("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
-            return map.isPresent() && advise.isPresent() && unmap.isPresent()
-                    ? Optional.of(new Pages(map.get(), advise.get(), unmap.get()))
-                    : Optional.empty();
-        }
-
-        @SuppressWarnings("restricted")
-        private static Optional<MethodHandle> call(String name, FunctionDescriptor types) {
-            Linker linker = Linker.nativeLinker();
-            return linker.defaultLookup().find(name).map(at -> linker.downcallHandle(at, types));
-        }
-    }
 
     /// @throws OutOfMemoryError the system has no memory left
     @SuppressWarnings("MustBeClosedChecker") // close() closes it
     public LargeMemory(long bytes) {
-        if (PAGES.isEmpty() || bytes < PAGE_BYTES) {
+        if (!Libc.MMAP.isThere() || bytes < PAGE_BYTES) {
             arena = Arena.ofShared();
             mapped = 0;
             mappedBytes = 0;
@@ -63,21 +33,13 @@ public final class LargeMemory implements AutoCloseable {
         }
         arena = null;
         mappedBytes = bytes + PAGE_BYTES; // one page more, to align the address
-        try {
-            mapped = (long) PAGES.get().map.invokeExact(0L, mappedBytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1, 0L);
-            if (mapped == -1) {
-                throw new OutOfMemoryError("cannot allocate " + mappedBytes + " bytes off the heap");
-            }
-            address = mapped + PAGE_BYTES - 1 & -PAGE_BYTES;
-            // If the system ignores the advice, pages are small and access is slower.
-            int _ = (int) PAGES.get().advise.invokeExact(address, bytes, MADV_HUGEPAGE);
-        } catch (Throwable e) {
-            throw failed(e);
+        mapped = (long) Libc.MMAP.call(0L, mappedBytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1, 0L);
+        if (mapped == -1) {
+            throw new OutOfMemoryError("cannot allocate " + mappedBytes + " bytes off the heap");
         }
-    }
-
-    private static Error failed(Throwable e) {
-        return e instanceof Error error ? error : new AssertionError("a call without a callback does not throw", e);
+        address = mapped + PAGE_BYTES - 1 & -PAGE_BYTES;
+        // If the system ignores the advice, pages are small and access is slower.
+        Libc.MADVISE.call(address, bytes, MADV_HUGEPAGE);
     }
 
     /// Memory that is freed when neither the buffer nor a view of it is reachable. The garbage collector does not know
@@ -101,10 +63,6 @@ public final class LargeMemory implements AutoCloseable {
             arena.close();
             return;
         }
-        try {
-            int _ = (int) PAGES.orElseThrow().unmap.invokeExact(mapped, mappedBytes);
-        } catch (Throwable e) {
-            throw failed(e);
-        }
+        Libc.MUNMAP.call(mapped, mappedBytes);
     }
 }

@@ -1,17 +1,13 @@
 package io.openwit.base.disk;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout.PathElement;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
-import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -36,12 +32,6 @@ final class LinuxVolume implements Volume {
 
     private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO = CALL_STATE.varHandle(PathElement.groupElement("errno"));
-    private static final Optional<MethodHandle> SYNCFS = tellsOfErrors()
-            ? LinuxFile.call(
-                    "syncfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT), Linker.Option.captureCallState("errno"))
-            : Optional.empty();
-    private static final Optional<MethodHandle> FSTATFS =
-            LinuxFile.call("fstatfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS));
 
     private final Path directory;
     private final LinuxFile file;
@@ -53,7 +43,7 @@ final class LinuxVolume implements Volume {
 
     private static boolean tellsOfErrors() {
         Matcher version = VERSION.matcher(System.getProperty("os.version", ""));
-        if (!LinuxFile.IS_LINUX || !version.matches()) {
+        if (!Libc.SYNCFS.isThere() || !version.matches()) {
             return false;
         }
         int major = Integer.parseInt(version.group(1));
@@ -62,7 +52,7 @@ final class LinuxVolume implements Volume {
 
     /// @return empty if files must be forced one by one
     static Optional<Volume> of(Path directory) {
-        if (SYNCFS.isEmpty()) {
+        if (!tellsOfErrors()) {
             return Optional.empty();
         }
         LinuxFile file;
@@ -82,25 +72,18 @@ final class LinuxVolume implements Volume {
     private static long kind(LinuxFile file) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment about = arena.allocate(STATFS_BYTES, Long.BYTES);
-            return (int) FSTATFS.orElseThrow().invokeExact(file.number(), about) == 0 ? about.get(JAVA_LONG, 0) : 0;
-        } catch (Throwable e) {
-            throw SystemErrors.unexpected(e);
+            return (int) Libc.FSTATFS.call(file.number(), about) == 0 ? about.get(JAVA_LONG, 0) : 0;
         }
     }
 
     @Override
     public void force() throws IOException {
-        String failure = null;
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(CALL_STATE);
-            if ((int) SYNCFS.orElseThrow().invokeExact(state, file.number()) != 0) {
-                failure = SystemErrors.text((int) ERRNO.get(state, 0L));
+            if ((int) Libc.SYNCFS.call(state, file.number()) != 0) {
+                throw new IOException("the file system of " + directory + " cannot be forced: "
+                        + Libc.text((int) ERRNO.get(state, 0L)));
             }
-        } catch (Throwable e) {
-            throw SystemErrors.unexpected(e);
-        }
-        if (failure != null) {
-            throw new IOException("the file system of " + directory + " cannot be forced: " + failure);
         }
     }
 

@@ -2,7 +2,6 @@ package io.openwit.base.disk;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
@@ -26,7 +25,6 @@ public final class PacedScrub implements Stepper {
     private final Check check;
     private final Clocks clocks;
     private final LongConsumer checkedBytes;
-    private final Wakeup pause = new Wakeup();
     private long nextNanos;
 
     /// Goes through files piece by piece, and raises its own alarms.
@@ -67,6 +65,6 @@ public final class PacedScrub implements Stepper {
 
     @Override
     public void awaitWork(long maxNanos) {
-        pause.await(Math.clamp(nextNanos - clocks.monotonicNanos(), 0, maxNanos));
+        Stepper.super.awaitWork(Math.clamp(nextNanos - clocks.monotonicNanos(), 0, maxNanos));
     }
 }
