@@ -376,9 +376,7 @@ public final class Archive implements Stepper, AutoCloseable {
                 damaged(path + " cannot be read; the archive continues in new files and may contain some batches twice,"
                         + " with the same ids");
             }
-            ArchiveNote note = file.damaged() || file.read().isEmpty()
-                    ? ArchiveNote.NOTHING
-                    : ArchiveNote.decode(file.read().get().note());
+            ArchiveNote note = file.damaged() ? ArchiveNote.NOTHING : ArchiveNote.of(file.read());
             last = note.last();
             sureLast = last;
             gaps.recover(note.gapsTo(), readTo.bytes());

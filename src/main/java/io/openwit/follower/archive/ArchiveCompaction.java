@@ -73,7 +73,7 @@ final class ArchiveCompaction implements Closeable {
             this.sources = sources;
             this.number = number;
             DayCatalogue.Listed first = sources.getFirst();
-            folder = first.folder(dayDir());
+            folder = DayFiles.folderOf(dayDir(), first.key);
             StreamName firstName = requireNonNull(StreamName.parse(first.name));
             name = StreamName.merged(firstName.first(), number);
             draft = folder.resolve(name.text() + DRAFT_SUFFIX);
@@ -301,7 +301,7 @@ final class ArchiveCompaction implements Closeable {
 
     /// Checks that the file exists and has the expected length. If not, it is reported and left for the operator.
     private boolean isWhole(Path dir, DayCatalogue.Listed file) throws IOException {
-        Path path = file.folder(dir).resolve(file.name);
+        Path path = file.path(dir);
         String what;
         try (DiskFile in = disk.openForReading(path)) {
             if (in.size() == file.length) {

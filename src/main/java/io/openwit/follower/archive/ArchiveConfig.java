@@ -22,7 +22,6 @@ public record ArchiveConfig(
         int maxStreams,
         long maxLagBytes,
         OnLag onLag) {
-    public static final int DEFAULT_RETENTION_DAYS = 7;
     public static final long DEFAULT_FILE_BYTES = 4L << 30;
     public static final int DEFAULT_MAX_OPEN_FILES = 128;
     public static final int DEFAULT_MAX_STREAMS = 65_536;
@@ -53,7 +52,7 @@ public record ArchiveConfig(
     public static ArchiveConfig at(Path dir, long maxBytes) {
         return new ArchiveConfig(
                 dir,
-                DEFAULT_RETENTION_DAYS,
+                ArchiveSettings.ARCHIVE_DAYS.defaultValue(),
                 maxBytes,
                 DEFAULT_FILE_BYTES,
                 DEFAULT_MAX_OPEN_FILES,
@@ -62,20 +61,9 @@ public record ArchiveConfig(
                 OnLag.BACKPRESSURE);
     }
 
-    /// Returns a copy with another retention.
-    public ArchiveConfig withRetention(int days, long bytes) {
-        return new ArchiveConfig(dir, days, bytes, fileBytes, maxOpenFiles, maxStreams, maxLagBytes, onLag);
-    }
-
-    /// Returns a copy with other limits for files.
+    /// Returns a copy with other limits for files, which have no keys.
     public ArchiveConfig withFiles(long bytes, int openFiles, int streams) {
         return new ArchiveConfig(
                 dir, retentionDays, maxBytes, bytes, openFiles, streams, maxLagBytes, onLag);
-    }
-
-    /// Returns a copy with another limit for the lag.
-    public ArchiveConfig withLag(long bytes, OnLag whatThen) {
-        return new ArchiveConfig(
-                dir, retentionDays, maxBytes, fileBytes, maxOpenFiles, maxStreams, bytes, whatThen);
     }
 }

@@ -33,8 +33,8 @@ public final class ArchiveCut {
         this.disk = disk;
         this.directory = directory;
         reader = new ArchiveReader(disk, directory);
-        state = readState(disk, directory);
-        note = noteOf(state);
+        state = reader.state();
+        note = ArchiveNote.of(state);
         days = reader.days();
     }
 
@@ -69,7 +69,7 @@ public final class ArchiveCut {
 
     /// Whether the archive still writes to the [#openDay].
     public boolean isDayUnchanged() throws IOException {
-        return Objects.equals(noteOf(readState(disk, directory)).day(), note.day());
+        return Objects.equals(reader.presentDay().orElse(null), note.day());
     }
 
     public Path folder(LocalDate day) {
@@ -97,7 +97,7 @@ public final class ArchiveCut {
         } catch (NoSuchFileException _) {
             return Optional.empty();
         }
-        catalogue.files().forEach(stream -> files.put(stream.folder(folder(day)).resolve(stream.name), stream.length));
+        catalogue.files().forEach(stream -> files.put(stream.path(folder(day)), stream.length));
         return Optional.of(files);
     }
 
@@ -115,17 +115,5 @@ public final class ArchiveCut {
         } catch (MalformedBatchException e) {
             throw new DamagedFileException(original + " is damaged at " + check.position() + ": " + e.getMessage());
         }
-    }
-
-    private static Optional<PositionFile.Value> readState(Disk disk, Path directory) throws IOException {
-        try {
-            return PositionFile.peek(disk, directory.resolve(Archive.STATE));
-        } catch (NoSuchFileException _) {
-            return Optional.empty();
-        }
-    }
-
-    private static ArchiveNote noteOf(Optional<PositionFile.Value> state) throws IOException {
-        return state.isEmpty() ? ArchiveNote.NOTHING : ArchiveNote.decode(state.get().note());
     }
 }

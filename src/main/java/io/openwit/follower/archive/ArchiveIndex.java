@@ -2,11 +2,12 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.DayCatalogue.Listed;
@@ -18,6 +19,7 @@ import io.openwit.follower.metastore.ArchiveTables.Total;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,15 +41,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that steps it.
 public final class ArchiveIndex implements Stepper {
-    private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long LOOK_NANOS = 5 * SECOND_NANOS;
+    private static final Duration LOOK = Duration.ofSeconds(5);
 
     private final Path dir;
     private final Disk disk;
+    private final ArchiveReader reader;
     private final ArchiveTables tables;
-    private final Clocks clocks;
-    private final Telemetry telemetry;
-    private final Wakeup pause = new Wakeup();
+    private final Alarms alarms;
+    private final Job job;
 
     /// What has been written to Postgres for each day.
     private final TreeMap<LocalDate, Told> told = new TreeMap<>();
@@ -58,8 +59,6 @@ public final class ArchiveIndex implements Stepper {
     /// The day to which the archive currently writes. Its catalogue is read incrementally. The other catalogues rarely
     /// change, and are read from the start when they do.
     private @Nullable Followed newest;
-
-    private long nextLookNanos;
 
     /// @param catalogueBytes end of the last catalogue entry that Postgres has
     private record Told(long catalogueBytes, Total total) {}
@@ -99,35 +98,30 @@ public final class ArchiveIndex implements Stepper {
     public ArchiveIndex(Path dir, Disk disk, ArchiveTables tables, Clocks clocks, Telemetry telemetry) {
         this.dir = dir;
         this.disk = disk;
-        this.clocks = clocks;
-        this.telemetry = telemetry;
         this.tables = tables;
-        nextLookNanos = clocks.monotonicNanos();
+        reader = new ArchiveReader(disk, dir);
+        alarms = telemetry.alarms();
+        job = Job.inRounds(LOOK, clocks, this::update);
     }
 
     @Override
     public boolean step() {
-        long now = clocks.monotonicNanos();
-        if (now - nextLookNanos < 0) {
-            return false;
-        }
+        return job.step();
+    }
+
+    /// The alarm ends only when all days are up to date.
+    private boolean update() {
         try {
             if (look()) {
                 return true;
             }
-            telemetry.alarms().clear(Alarm.ARCHIVE_INDEX_BEHIND);
+            alarms.clear(Alarm.ARCHIVE_INDEX_BEHIND);
         } catch (IOException | MetastoreConfigException e) {
             toldGaps = null;
-            telemetry.alarms().raise(Alarm.ARCHIVE_INDEX_BEHIND,
+            alarms.raise(Alarm.ARCHIVE_INDEX_BEHIND,
                     "the archive's index in Postgres is not up to date: " + e.getMessage());
         }
-        nextLookNanos = now + LOOK_NANOS;
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        pause.await(Math.clamp(nextLookNanos - clocks.monotonicNanos(), 0, maxNanos));
     }
 
     /// Updates the first day that is out of date.
@@ -148,9 +142,7 @@ public final class ArchiveIndex implements Stepper {
         }
         List<LocalDate> damaged = new ArrayList<>();
         // The current day is not always the last one, because the clock may have been ahead at some time.
-        LocalDate present = new ArchiveReader(disk, dir)
-                .presentDay()
-                .orElse(days.isEmpty() ? LocalDate.MIN : days.getLast());
+        LocalDate present = reader.presentDay().orElse(days.isEmpty() ? LocalDate.MIN : days.getLast());
         for (LocalDate day : days) {
             if (tell(day, day.equals(present), damaged)) {
                 return true;
@@ -172,15 +164,8 @@ public final class ArchiveIndex implements Stepper {
     }
 
     private List<LocalDate> days() throws IOException {
-        List<LocalDate> days = new ArrayList<>();
-        if (disk.exists(dir)) {
-            for (String name : disk.list(dir)) {
-                LocalDate day = DayFiles.dateOf(name);
-                if (day != null && disk.exists(dir.resolve(name).resolve(CatalogueFormat.NAME))) {
-                    days.add(day);
-                }
-            }
-        }
+        List<LocalDate> days = new ArrayList<>(reader.exists() ? reader.days() : List.of());
+        days.removeIf(day -> !disk.exists(dir.resolve(DayFiles.folderOf(day)).resolve(CatalogueFormat.NAME)));
         return days;
     }
 
@@ -196,7 +181,7 @@ public final class ArchiveIndex implements Stepper {
                 return false;
             }
             // Judged before the length is read, so that the length includes everything that the note covers.
-            ArchiveReader.Judged judged = new ArchiveReader(disk, dir).judged(day);
+            ArchiveReader.Judged judged = reader.judged(day);
             // Entries of the current day beyond its forced length can still be withdrawn.
             long bytes = judged.sure() > 0 ? Math.min(judged.sure(), file.size()) : file.size();
             if (followed == null || !followed.day.equals(day) || !isContinued(file, followed)) {
@@ -240,7 +225,7 @@ public final class ArchiveIndex implements Stepper {
         Map<String, Long> lengths = new HashMap<>();
         List<ArchiveFileRow> changed = new ArrayList<>();
         for (Listed file : followed.catalogue.files()) {
-            String path = dir.relativize(file.folder(folder).resolve(file.name)).toString();
+            String path = dir.relativize(file.path(folder)).toString();
             lengths.put(path, file.length);
             if (!Objects.equals(followed.known.get(path), file.length)) {
                 changed.add(new ArchiveFileRow(

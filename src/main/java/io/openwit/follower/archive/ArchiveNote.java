@@ -3,9 +3,11 @@ package io.openwit.follower.archive;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.wal.PositionFile;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.LocalDate;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The archive's recovery state. It names the last batch that is forced in the archive, the current day, and the forced
@@ -26,6 +28,10 @@ record ArchiveNote(@Nullable BatchId last, @Nullable LocalDate day, long catalog
         String lastText = last == null ? "-" : last.toString();
         String dayText = day == null ? "-" : day.toString();
         return (lastText + " " + dayText + " " + catalogueBytes + " " + gapsTo).getBytes(US_ASCII);
+    }
+
+    static ArchiveNote of(Optional<PositionFile.Value> state) throws IOException {
+        return state.isEmpty() ? NOTHING : decode(state.get().note());
     }
 
     /// @throws IOException the bytes are not a valid note

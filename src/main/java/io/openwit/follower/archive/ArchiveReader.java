@@ -46,7 +46,7 @@ public final class ArchiveReader {
     private final long mostBatches;
 
     /// The content of a day, or of a portion of it.
-    record Day(LocalDate date, List<ArchivedFile> files, List<ArchiveDamage> damages) {}
+    record Day(List<ArchivedFile> files, List<ArchiveDamage> damages) {}
 
     /// Decides whether a day's catalogue is intact.
     ///
@@ -228,7 +228,7 @@ public final class ArchiveReader {
                             .anyMatch(key -> DayFiles.folderOf(judged.dir(), key).equals(stream.getParent())))
                     .map(UnlistedBytes::damageOf)
                     .toList();
-            return new Day(date, read.catalogue().files(date, judged.dir()), unlisted);
+            return new Day(read.catalogue().files(date, judged.dir()), unlisted);
         }
         List<ArchiveDamage> damages = new ArrayList<>();
         damages.add(new ArchiveDamage(
@@ -239,7 +239,7 @@ public final class ArchiveReader {
                         + "; the content of the day is read from its files"));
         DayCatalogue found = new DayCatalogue(portion::contains);
         new DayScan(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
-        return new Day(date, found.files(date, judged.dir()), damages);
+        return new Day(found.files(date, judged.dir()), damages);
     }
 
     /// The streams of a day that have [UnlistedBytes]; none if the day has been deleted.
@@ -265,7 +265,7 @@ public final class ArchiveReader {
             return List.of();
         }
         Set<Path> known = new HashSet<>();
-        read.catalogue().files().forEach(file -> known.add(file.folder(judged.dir()).resolve(file.name)));
+        read.catalogue().files().forEach(file -> known.add(file.path(judged.dir())));
         try {
             return DayFiles.streams(disk, judged.dir()).stream().filter(path -> !known.contains(path)).toList();
         } catch (NoSuchFileException _) {
@@ -276,7 +276,7 @@ public final class ArchiveReader {
 
     Judged judged(LocalDate date) throws IOException {
         // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
-        ArchiveNote note = note();
+        ArchiveNote note = ArchiveNote.of(state());
         long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
         return new Judged(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
     }
@@ -297,7 +297,7 @@ public final class ArchiveReader {
 
     /// The day to which the node currently writes; empty if there is no note.
     Optional<LocalDate> presentDay() throws IOException {
-        return Optional.ofNullable(note().day());
+        return Optional.ofNullable(ArchiveNote.of(state()).day());
     }
 
     /// Whether the day may still be written to. Days before the one in the node's note are closed. Without a note, only
@@ -310,21 +310,17 @@ public final class ArchiveReader {
     /// The epoch of the last batch that the archive has received from this node. Returns 0 if there is none, or if the
     /// note is damaged.
     public long lastEpoch(NodeId node) throws IOException {
-        BatchId last = note().last();
+        BatchId last = ArchiveNote.of(state()).last();
         return last != null && last.node().equals(node) ? last.epoch() : 0;
     }
 
-    private ArchiveNote note() throws IOException {
+    /// The content of the file `state`; empty if it is missing or damaged.
+    Optional<PositionFile.Value> state() throws IOException {
         Path state = dir.resolve(Archive.STATE);
-        if (!disk.exists(state)) {
-            return ArchiveNote.NOTHING;
-        }
         try {
-            Optional<PositionFile.Value> value = PositionFile.peek(disk, state);
-            return value.isPresent() ? ArchiveNote.decode(value.get().note()) : ArchiveNote.NOTHING;
+            return disk.exists(state) ? PositionFile.peek(disk, state) : Optional.empty();
         } catch (NoSuchFileException _) {
-            // The node is replacing the file at this moment.
-            return ArchiveNote.NOTHING;
+            return Optional.empty(); // the node is replacing the file at this moment
         }
     }
 

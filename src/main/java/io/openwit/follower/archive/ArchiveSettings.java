@@ -9,10 +9,12 @@ import static io.openwit.base.keys.ValueType.optional;
 import static io.openwit.base.keys.ValueType.size;
 import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /// The keys for the archive.
@@ -41,4 +43,17 @@ public final class ArchiveSettings {
                     + " throttled when it is full");
 
     private ArchiveSettings() {}
+
+    /// @param walBytes the limit of the WAL
+    public static ArchiveConfig read(Config config, Path dir, long volumeBytes, long walBytes) {
+        return new ArchiveConfig(
+                dir,
+                config.get(ARCHIVE_DAYS),
+                config.get(ARCHIVE_MAX_BYTES).orElse(Math.max(1, volumeBytes / 5)),
+                ArchiveConfig.DEFAULT_FILE_BYTES,
+                ArchiveConfig.DEFAULT_MAX_OPEN_FILES,
+                ArchiveConfig.DEFAULT_MAX_STREAMS,
+                config.get(ARCHIVE_MAX_LAG).orElse(walBytes / 2),
+                config.get(ARCHIVE_ON_LAG));
+    }
 }

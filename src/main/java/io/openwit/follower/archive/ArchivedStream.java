@@ -41,14 +41,6 @@ final class ArchivedStream implements Closeable {
         return bytes.flip();
     }
 
-    /// Reads the messages of a batch into a new buffer, and checks them against the catalogue, the note and the
-    /// checksum.
-    ///
-    /// @throws MalformedBatchException the data differs from what was written
-    ByteBuffer messages(Archived entry) throws IOException, MalformedBatchException {
-        return messages(entry, noted(entry));
-    }
-
     /// Reads the note and the messages of a batch into a new buffer, without checking them.
     ByteBuffer noted(Archived entry) throws IOException, MalformedBatchException {
         if (entry.length() > MAX_BATCH_BYTES) {
@@ -58,7 +50,9 @@ final class ArchivedStream implements Closeable {
         return bytes(entry.offset(), (int) entry.length());
     }
 
-    /// As [#messages(Archived)], for a note and messages that are in memory.
+    /// Checks what [#noted] has read against the catalogue and the checksum, and returns the messages.
+    ///
+    /// @throws MalformedBatchException the data differs from what was written
     static ByteBuffer messages(Archived entry, ByteBuffer bytes) throws MalformedBatchException {
         BatchNote.Found found = BatchNote.at(bytes);
         if (!found.entry(entry.file(), entry.offset()).equals(entry)) {

@@ -3,6 +3,7 @@ package io.openwit.follower.archive;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -15,7 +16,6 @@ import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// The binary format of a day's catalogue, `archive/day=YYYY-MM-DD/batches.catalogue`. Little-endian.
@@ -80,7 +80,7 @@ final class CatalogueFormat {
         }
         int length = out.position() - start - PREFIX_BYTES;
         out.putInt(start, length);
-        out.putInt(start + 4, checksum(out, start + PREFIX_BYTES, length));
+        out.putInt(start + 4, Crc32cMath.of(out.slice(start + PREFIX_BYTES, length)));
     }
 
     /// Reads the entry at the buffer's position and advances the position.
@@ -96,7 +96,7 @@ final class CatalogueFormat {
         if (length < 5
                 || length > MAX_ENTRY_BYTES
                 || length > in.remaining() - PREFIX_BYTES
-                || in.getInt(start + 4) != checksum(in, start + PREFIX_BYTES, length)) {
+                || in.getInt(start + 4) != Crc32cMath.of(in.slice(start + PREFIX_BYTES, length))) {
             return null;
         }
         in.position(start + PREFIX_BYTES);
@@ -168,11 +168,5 @@ final class CatalogueFormat {
         byte[] bytes = new byte[in.getShort()];
         in.get(bytes);
         return new String(bytes, US_ASCII);
-    }
-
-    private static int checksum(ByteBuffer bytes, int from, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.slice(from, length));
-        return (int) crc.getValue();
     }
 }

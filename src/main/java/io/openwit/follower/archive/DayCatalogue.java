@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -38,7 +39,8 @@ final class DayCatalogue {
 
     private final Predicate<Key> withBatches;
     private final Map<Integer, Listed> files = new TreeMap<>();
-    private final List<Listed> sources = new ArrayList<>();
+    /// The files that were merged or erased, by number.
+    private final Map<Integer, Listed> gone = new HashMap<>();
     private int nextFile;
 
     /// A file, as described by the entries read so far.
@@ -69,6 +71,10 @@ final class DayCatalogue {
 
         @Nullable
         Archived last;
+
+        private @Nullable Listed mergedInto;
+        /// How far the batches have moved in the merged file.
+        private long shift;
 
         private Listed(int file, Key key, String name, long schemaBytes, boolean withBatches) {
             this.file = file;
@@ -108,8 +114,8 @@ final class DayCatalogue {
         }
 
         /// @param dir the day's directory
-        Path folder(Path dir) {
-            return DayFiles.folderOf(dir, key);
+        Path path(Path dir) {
+            return DayFiles.folderOf(dir, key).resolve(name);
         }
     }
 
@@ -137,7 +143,7 @@ final class DayCatalogue {
                 if (!file.ended) {
                     return false;
                 }
-                lengths.put(file.folder(dir).resolve(file.name), file.length);
+                lengths.put(file.path(dir), file.length);
             }
             for (Path path : DayFiles.streams(disk, dir)) {
                 StreamName name = StreamName.parse(String.valueOf(path.getFileName()));
@@ -194,11 +200,8 @@ final class DayCatalogue {
                 // A gap is recorded in a file of its own.
             }
             case Merged merged -> merge(merged);
-            case TenantErased(TenantId tenant) -> {
-                List<Listed> erased = filesOf(tenant);
-                erased.forEach(listed -> files.remove(listed.file));
-                sources.addAll(erased);
-            }
+            case TenantErased(TenantId tenant) ->
+                filesOf(tenant).forEach(listed -> gone.put(listed.file, files.remove(listed.file)));
         }
     }
 
@@ -227,7 +230,9 @@ final class DayCatalogue {
                 source.batches.clear();
                 into.length += source.contentEnd() - source.schemaBytes;
                 into.add(source);
-                sources.add(source);
+                source.mergedInto = into;
+                source.shift = moved;
+                gone.put(number, source);
             }
         }
         into.length = merged.length();
@@ -237,6 +242,19 @@ final class DayCatalogue {
 
     Collection<Listed> files() {
         return files.values();
+    }
+
+    /// Follows a batch through the merges; empty if it was erased.
+    Optional<DayTail.Located> locate(Path dir, Archived batch) {
+        Listed file = files.getOrDefault(batch.file(), gone.get(batch.file()));
+        long offset = batch.offset();
+        while (file != null && file.mergedInto != null) {
+            offset += file.shift;
+            file = file.mergedInto;
+        }
+        return file == null || !files.containsKey(file.file)
+                ? Optional.empty()
+                : Optional.of(new DayTail.Located(file.key.tenant(), file.key.signal(), batch, file.path(dir), offset));
     }
 
     List<Listed> filesOf(TenantId tenant) {
@@ -250,7 +268,7 @@ final class DayCatalogue {
 
     /// @param dir the day's directory
     boolean knows(Path dir, Path path) {
-        return files.values().stream().anyMatch(file -> file.folder(dir).resolve(file.name).equals(path));
+        return files.values().stream().anyMatch(file -> file.path(dir).equals(path));
     }
 
     /// Whether the streams of a past day have content that only entries after the last one can have described.
@@ -259,7 +277,7 @@ final class DayCatalogue {
     /// @param dir the day's directory
     boolean isCutShort(Disk disk, Path dir) throws IOException {
         Map<Path, Listed> unseen = new HashMap<>();
-        files.values().forEach(file -> unseen.put(file.folder(dir).resolve(file.name), file));
+        files.values().forEach(file -> unseen.put(file.path(dir), file));
         Collection<Path> obsolete = obsoleteFiles(dir);
         Set<Path> foldersWithMerge = new HashSet<>();
         try {
@@ -271,7 +289,7 @@ final class DayCatalogue {
                 }
                 if (listed == null && name.merged()) {
                     foldersWithMerge.add(path.getParent());
-                } else if (listed == null || !listed.ended && isLonger(disk, path, listed.length)) {
+                } else if (listed == null || !listed.ended && disk.size(path) > listed.length) {
                     return true;
                 }
             }
@@ -292,16 +310,10 @@ final class DayCatalogue {
         }
     }
 
-    private static boolean isLonger(Disk disk, Path path, long length) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            return file.size() > length;
-        }
-    }
-
     /// Files that were merged into others, or erased.
     Collection<Path> obsoleteFiles(Path dir) {
         Set<Path> paths = new HashSet<>();
-        sources.forEach(source -> paths.add(source.folder(dir).resolve(source.name)));
+        gone.values().forEach(source -> paths.add(source.path(dir)));
         return paths;
     }
 
@@ -333,7 +345,7 @@ final class DayCatalogue {
                         day,
                         file.key.tenant(),
                         file.key.signal(),
-                        file.folder(dir).resolve(file.name),
+                        file.path(dir),
                         file.ended,
                         file.schemaBytes,
                         file.length,

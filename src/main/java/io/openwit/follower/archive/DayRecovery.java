@@ -2,19 +2,12 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.CatalogueEntry.Begun;
-import io.openwit.follower.archive.CatalogueEntry.Ended;
-import io.openwit.follower.archive.CatalogueEntry.LeftOut;
-import io.openwit.follower.archive.CatalogueEntry.Merged;
-import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -34,11 +27,11 @@ final class DayRecovery {
     private final DiskFile catalogue;
     private final Consumer<String> damage;
 
-    /// All streams of the catalogue, by the number of their file.
-    private final Map<Integer, ArchiveStream> known = new HashMap<>();
+    /// All streams of the catalogue.
+    private final List<ArchiveStream> known = new ArrayList<>();
 
     /// The streams that can be continued, the one that was begun first at the front.
-    private final Map<Key, ArchiveStream> streams = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Key, ArchiveStream> streams = new LinkedHashMap<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
     private int files;
@@ -74,7 +67,7 @@ final class DayRecovery {
     ///
     /// @param sureBytes as for [ArchiveDay#open]
     Found recover(long sureBytes) throws IOException {
-        long catalogueBytes = CatalogueReader.read(catalogue, sureBytes, this::learn);
+        long catalogueBytes = learn(sureBytes);
         if (catalogueBytes == 0) {
             catalogue.truncate(0);
             catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1, 0);
@@ -90,7 +83,7 @@ final class DayRecovery {
             return found(catalogueBytes);
         }
         removeUnknownFiles();
-        for (ArchiveStream stream : known.values()) {
+        for (ArchiveStream stream : known) {
             cut(stream);
         }
         return found(catalogueBytes);
@@ -98,7 +91,7 @@ final class DayRecovery {
 
     /// Continues with a rebuilt catalogue, in the streams that are complete.
     Found takeOver() throws IOException {
-        long catalogueBytes = CatalogueReader.read(catalogue, ArchiveDay.ALL, this::learn);
+        long catalogueBytes = learn(ArchiveDay.ALL);
         for (ArchiveStream stream : List.copyOf(streams.values())) {
             if (disk.size(stream.path) != stream.length) {
                 streams.remove(stream.key);
@@ -111,44 +104,20 @@ final class DayRecovery {
         return new Found(catalogueBytes, files, List.copyOf(streams.values()), directoriesToSync);
     }
 
-    private void learn(CatalogueEntry entry) {
-        switch (entry) {
-            case Begun begun -> {
-                Key key = new Key(begun.tenant(), begun.signal());
-                Path path = DayFiles.folderOf(dir, key).resolve(begun.name());
-                ArchiveStream stream = new ArchiveStream(key, begun.file(), path, begun.length());
-                known.put(begun.file(), stream);
-                streams.put(key, stream);
-                files = Math.max(files, begun.file() + 1);
-            }
-            case Archived archived -> {
-                ArchiveStream stream = known.get(archived.file());
-                if (stream != null) {
-                    stream.length = archived.offset() + archived.length();
-                }
-            }
-            case Ended ended -> {
-                ArchiveStream stream = known.get(ended.file());
-                if (stream != null) {
-                    stream.length = ended.length();
-                    streams.remove(stream.key);
-                }
-            }
-            case LeftOut _ -> {
-                // A gap belongs to no file.
-            }
-            case TenantErased(TenantId tenant) -> {
-                known.values().removeIf(stream -> stream.key.tenant().equals(tenant));
-                streams.keySet().removeIf(key -> key.tenant().equals(tenant));
-            }
-            case Merged merged -> {
-                Key key = new Key(merged.tenant(), merged.signal());
-                Path path = DayFiles.folderOf(dir, key).resolve(merged.name());
-                merged.sources().forEach(known::remove);
-                known.put(merged.file(), new ArchiveStream(key, merged.file(), path, merged.length()));
-                files = Math.max(files, merged.file() + 1);
+    /// @return the end of the last valid entry within the limit
+    private long learn(long limit) throws IOException {
+        DayCatalogue listed = new DayCatalogue(DayCatalogue.SUMS);
+        long catalogueBytes = CatalogueReader.read(catalogue, limit, listed::add);
+        files = listed.nextFile();
+        for (DayCatalogue.Listed file : listed.files()) {
+            known.add(new ArchiveStream(file.key, file.file, file.path(dir), file.length));
+            // Only the last file of a tenant and signal can be continued.
+            streams.remove(file.key);
+            if (!file.ended) {
+                streams.put(file.key, known.getLast());
             }
         }
+        return catalogueBytes;
     }
 
     private void cut(ArchiveStream stream) throws IOException {
@@ -175,7 +144,7 @@ final class DayRecovery {
 
     private void removeUnknownFiles() throws IOException {
         Set<Path> names = new HashSet<>();
-        known.values().forEach(stream -> names.add(stream.path));
+        known.forEach(stream -> names.add(stream.path));
         for (Path path : DayFiles.streams(disk, dir)) {
             if (!names.contains(path) && !UnlistedBytes.isNoted(disk, path)) {
                 LOG.info("deleting unforced archive file, its batches are read from the WAL again: file=" + path);

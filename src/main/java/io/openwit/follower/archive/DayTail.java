@@ -4,13 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.CatalogueEntry.Begun;
-import io.openwit.follower.archive.CatalogueEntry.Ended;
-import io.openwit.follower.archive.CatalogueEntry.LeftOut;
-import io.openwit.follower.archive.CatalogueEntry.Merged;
-import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -40,7 +34,7 @@ public final class DayTail {
     private final Disk disk;
     private final LocalDate date;
     private final Path dir;
-    private final Map<Integer, Source> sources = new HashMap<>();
+    private DayCatalogue files = new DayCatalogue(DayCatalogue.SUMS);
     private final ByteBuffer encoded = ByteBuffer.allocate(CatalogueFormat.MAX_ENTRY_BYTES);
 
     private Mark done;
@@ -70,28 +64,6 @@ public final class DayTail {
     /// @param missingRows rows that are left out, because their file is missing or too short
     /// @param bytes of all batches between the marks; likewise `rows`
     public record Slice(List<Located> batches, long missingRows, Mark end, long bytes, long rows) {}
-
-    /// A file of the day, which may have been merged into another.
-    private static final class Source {
-        final Key key;
-        final String name;
-        final long schemaBytes;
-        long contentEnd;
-        boolean isErased;
-
-        @Nullable
-        Source mergedInto;
-
-        /// How far the batches have moved in the merged file.
-        long shift;
-
-        Source(Key key, String name, long schemaBytes) {
-            this.key = key;
-            this.name = name;
-            this.schemaBytes = schemaBytes;
-            contentEnd = schemaBytes;
-        }
-    }
 
     public DayTail(ArchiveReader reader, LocalDate date, Mark done) {
         this.reader = reader;
@@ -142,7 +114,7 @@ public final class DayTail {
     }
 
     private void forget() {
-        sources.clear();
+        files = new DayCatalogue(DayCatalogue.SUMS);
         scanned = Mark.START;
         hasMetDone = false;
         lastEntry = null;
@@ -152,7 +124,7 @@ public final class DayTail {
 
     private void scan(DiskFile file, long limit) throws IOException {
         CatalogueReader.read(file, scanned.bytes, limit, (entry, offset) -> {
-            note(entry);
+            files.add(entry);
             if (offset >= done.bytes && entry instanceof Archived batch) {
                 oldestNanos = bytesLeft == 0 ? batch.arrivalNanos() : oldestNanos;
                 bytesLeft += batch.length();
@@ -168,43 +140,6 @@ public final class DayTail {
     private Mark after(Mark before, CatalogueEntry entry, long offset) {
         CatalogueFormat.write(entry, encoded.clear());
         return new Mark(offset + encoded.position(), before.digest * MIXER + encoded.getLong(0));
-    }
-
-    private void note(CatalogueEntry entry) {
-        Source source = sources.get(entry.file());
-        switch (entry) {
-            case Begun begun -> sources.put(
-                    begun.file(), new Source(new Key(begun.tenant(), begun.signal()), begun.name(), begun.length()));
-            case Archived batch -> {
-                if (source != null) {
-                    source.contentEnd = batch.offset() + batch.length();
-                }
-            }
-            case Ended ended -> {
-                if (source != null) {
-                    source.contentEnd = ended.length() - ArchiveDay.END_MARK.length;
-                }
-            }
-            case Merged merged -> merge(merged);
-            case TenantErased(TenantId tenant) ->
-                sources.values().forEach(each -> each.isErased |= each.key.tenant().equals(tenant));
-            case LeftOut _ -> {
-                // A gap has no batches.
-            }
-        }
-    }
-
-    private void merge(Merged merged) {
-        Source into = new Source(new Key(merged.tenant(), merged.signal()), merged.name(), merged.schemaBytes());
-        for (int number : merged.sources()) {
-            Source source = sources.get(number);
-            if (source != null) {
-                source.mergedInto = into;
-                source.shift = into.contentEnd - source.schemaBytes;
-                into.contentEnd += source.contentEnd - source.schemaBytes;
-            }
-        }
-        sources.put(merged.file(), into);
     }
 
     /// Whether [#refresh] has found entries after the mark.
@@ -253,7 +188,7 @@ public final class DayTail {
                 }
                 bytes += batch.length();
                 rows += batch.rows();
-                Optional<Located> found = locate(batch);
+                Optional<Located> found = files.locate(dir, batch);
                 if (found.isPresent() && exists(found.get(), sizes)) {
                     batches.add(found.get());
                 } else if (found.isPresent()) {
@@ -263,21 +198,6 @@ public final class DayTail {
             end = after(end, entry, Math.max(end.bytes, CatalogueFormat.MAGIC.length));
         }
         return new Slice(batches, missingRows, end, bytes, rows);
-    }
-
-    /// Empty if the batch was erased.
-    private Optional<Located> locate(Archived batch) {
-        Source source = sources.get(batch.file());
-        long offset = batch.offset();
-        while (source != null && source.mergedInto != null) {
-            offset += source.shift;
-            source = source.mergedInto;
-        }
-        if (source == null || source.isErased) {
-            return Optional.empty();
-        }
-        Path file = DayFiles.folderOf(dir, source.key).resolve(source.name);
-        return Optional.of(new Located(source.key.tenant(), source.key.signal(), batch, file, offset));
     }
 
     private boolean exists(Located batch, Map<Path, Long> sizes) throws IOException {

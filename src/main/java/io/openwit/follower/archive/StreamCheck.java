@@ -26,7 +26,7 @@ final class StreamCheck {
 
     /// @param dir the day's directory
     StreamCheck(Disk disk, Path dir, DayCatalogue.Listed file) {
-        this(disk, file.folder(dir).resolve(file.name), file.key.signal(), 0, file.length);
+        this(disk, file.path(dir), file.key.signal(), 0, file.length);
     }
 
     /// @param from 0, or where a batch or the stream ends

@@ -1,7 +1,6 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.follower.Following;
@@ -17,8 +16,11 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.ingest.IngestNode;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// The watches for rows that storage or an output never got, with their threads and a connection to each endpoint.
 public final class LossFollowing implements Following {
@@ -30,8 +32,8 @@ public final class LossFollowing implements Following {
     private final Optional<CopyRecovery> recovery;
     private final Loops.Group threads;
     private final List<StorageLookup> lookups = new ArrayList<>();
-    private Optional<LossWatch> ofStorage = Optional.empty();
-    private Optional<OutputLossWatch> ofOutputs = Optional.empty();
+    /// By the name of their thread.
+    private final Map<String, PagedWatch> watches = new LinkedHashMap<>();
 
     /// @param recovery empty without a copy of the WAL
     public LossFollowing(
@@ -78,7 +80,7 @@ public final class LossFollowing implements Following {
                 () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),
                 archive,
                 node.wal().erased());
-        ofStorage = Optional.of(new LossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
+        watches.put("loss-watch", new LossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
     }
 
     /// Call this before any follower starts.
@@ -87,46 +89,24 @@ public final class LossFollowing implements Following {
                 wiring.directory().path().toAbsolutePath(), node.epoch(), hadWal ? node.wal().durable().bytes() : 0,
                 history, disk, wiring.clocks(), wiring.telemetry().alarms());
         recovery.ifPresent(own -> watch.leaveOut(own::hasDelivered));
-        ofOutputs = Optional.of(watch);
+        watches.put("output-loss-watch", watch);
     }
 
     @Override
     public void takeOver() {
-        ofStorage.ifPresent(watch -> threads.start("loss-watch", afterRecovery(watch)));
-        ofOutputs.ifPresent(watch -> threads.start("output-loss-watch", afterRecovery(watch)));
+        // Rows that the copy brings back are not lost.
+        BooleanSupplier isRecovered = () -> recovery.map(CopyRecovery::isDone).orElse(true);
+        watches.forEach((name, watch) -> threads.start(name, watch.beginningWhen(isRecovered)));
     }
 
     @Override
     public void beginStop() {
-        ofStorage.ifPresent(LossWatch::stop);
-        ofOutputs.ifPresent(OutputLossWatch::stop);
+        watches.values().forEach(PagedWatch::stop);
         lookups.forEach(StorageLookup::close);
     }
 
     @Override
     public void finish() {
         threads.stop();
-    }
-
-    /// Holds a watch back until the first recovery is done, because rows that the copy brings back are not lost.
-    private Stepper afterRecovery(Stepper watch) {
-        return new Stepper() {
-            private boolean hasBegun;
-
-            @Override
-            public boolean step() {
-                hasBegun = hasBegun || recovery.map(CopyRecovery::isDone).orElse(true);
-                return hasBegun && watch.step();
-            }
-
-            @Override
-            public void awaitWork(long maxNanos) {
-                if (hasBegun) {
-                    watch.awaitWork(maxNanos);
-                } else {
-                    Stepper.super.awaitWork(maxNanos);
-                }
-            }
-        };
     }
 }

@@ -2,8 +2,6 @@ package io.openwit.follower.loss;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.metastore.BatchHistory;
@@ -28,11 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// the storage behind an endpoint has. It searches once more when the endpoint has caught up, because until then a
 /// missing batch may be on its way. While an alarm stands, it recounts the batches of that loss. At all other times it
 /// only asks each endpoint for the name of its start.
-///
-/// Nothing in the node waits for the watch. Owned by the thread that steps it, except for [#stop].
-public final class LossWatch implements Stepper {
-    static final long ROUND_NANOS = 2_000_000_000L;
-
+public final class LossWatch extends PagedWatch {
     private static final Logger LOG = Logger.getLogger(LossWatch.class.getName());
 
     /// The checkpoints are written this often. An outdated one only makes a search longer.
@@ -43,32 +37,28 @@ public final class LossWatch implements Stepper {
 
     private final WatchedNode node;
     private final BatchHistory history;
-    private final Clocks clocks;
     private final LossLedger ledger;
     private final LossAlarms alarms;
     private final List<EndpointProbe> probes;
-    private final Wakeup pause = new Wakeup();
 
     /// The endpoints at the time of the last search, by follower; empty before the first one of this start.
     private Map<String, Sighting> searched = Map.of();
 
     private @Nullable LossScan scan;
     private long scanBeganNanos;
-    private long nextStepNanos;
     private long nextRecountNanos;
     private long nextSaveNanos;
     private boolean hasFollowedRenames;
     private boolean isFailing;
-    private volatile boolean isStopped;
 
     /// Raises the alarms that stood when the node stopped. Call this before the handoff starts.
     ///
     /// @throws IOException the directory `losses` cannot be read
     public LossWatch(WatchedNode node, BatchHistory history, Disk disk, Clocks clocks, Alarms alarms)
             throws IOException {
+        super(clocks);
         this.node = node;
         this.history = history;
-        this.clocks = clocks;
         Path directory = node.directory().resolve("losses");
         ledger = LossLedger.read(disk, directory.resolve("ledger"));
         this.alarms = new LossAlarms(
@@ -86,40 +76,21 @@ public final class LossWatch implements Stepper {
             LOG.warning("the node starts with an empty disk; storage has the only copy of what its earlier archive"
                     + " held, unless the earlier disk was kept: " + held);
         });
-        nextStepNanos = clocks.monotonicNanos();
-        nextRecountNanos = nextStepNanos;
-        nextSaveNanos = nextStepNanos;
+        nextRecountNanos = clocks.monotonicNanos();
+        nextSaveNanos = clocks.monotonicNanos();
     }
 
     @Override
-    public boolean step() {
-        long now = clocks.monotonicNanos();
-        if (now - nextStepNanos < 0) {
-            return false;
-        }
-        nextStepNanos = now + ROUND_NANOS;
+    boolean look() {
         try {
-            if (!isStopped) {
-                work(now);
-            }
+            work(clocks.monotonicNanos());
         } catch (IOException e) {
             scan = null;
-            nextStepNanos = clocks.monotonicNanos() + ROUND_NANOS;
             LOG.log(isFailing || isStopped ? Level.FINE : Level.INFO,
                     "the search for lost rows is tried again later: reason={0}", e.getMessage());
             isFailing = true;
         }
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        pause.await(Math.clamp(nextStepNanos - clocks.monotonicNanos(), 0, maxNanos));
-    }
-
-    /// Makes later steps do nothing, so that none waits for Postgres while the node stops. Thread-safe.
-    public void stop() {
-        isStopped = true;
+        return scan != null;
     }
 
     private void work(long now) throws IOException {
@@ -202,9 +173,8 @@ public final class LossWatch implements Stepper {
         return Optional.of(new LossScan(isSearch, logs.get(), node, sightings, ledger));
     }
 
-    /// Takes one page, and then pauses as long as that took, to leave Postgres to its other work.
+    /// Takes one page.
     private void advance(LossScan current) throws IOException {
-        long began = clocks.monotonicNanos();
         Optional<Cursor> cursor = current.cursor();
         if (cursor.isPresent()) {
             current.take(history.before(cursor.get()), new HashSet<>(node.letters().get()));
@@ -212,7 +182,6 @@ public final class LossWatch implements Stepper {
         long now = clocks.monotonicNanos();
         LossTexts texts = new LossTexts(node, ledger.lostArchive, current.isArchiving());
         if (current.cursor().isPresent()) {
-            nextStepNanos = now + (now - began);
             if (now - scanBeganNanos > ROUND_NANOS) {
                 current.tallies().forEach((subject, tally) -> alarms.raiseEarly(subject, texts.early(tally)));
             }

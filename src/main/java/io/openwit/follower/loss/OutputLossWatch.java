@@ -4,15 +4,13 @@ import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.follower.metastore.BatchHistory.Cursor;
 import io.openwit.follower.metastore.BatchHistory.Listed;
 import io.openwit.follower.metastore.BatchHistory.Logs;
 import io.openwit.follower.metastore.BatchHistory.Page;
-import io.openwit.follower.metastore.OutputHistory;
+import io.openwit.follower.metastore.NodeBatches;
 import io.openwit.follower.metastore.StartedOutput;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,20 +34,16 @@ import java.util.logging.Logger;
 ///   NAME-LOG_EPOCH.missing   the note of an alarm
 ///   counted                  the log epoch before which all WALs are counted
 /// ```
-///
-/// Nothing in the node waits for the watch. Owned by the thread that steps it, except for [#stop].
-public final class OutputLossWatch implements Stepper {
+public final class OutputLossWatch extends PagedWatch {
     private static final Logger LOG = Logger.getLogger(OutputLossWatch.class.getName());
     private static final String COUNTED = "counted";
 
     private final Path directory;
     private final long epoch;
     private final long walEnd;
-    private final OutputHistory history;
+    private final NodeBatches history;
     private final Disk disk;
-    private final Clocks clocks;
     private final LossAlarms alarms;
-    private final Wakeup pause = new Wakeup();
 
     /// The outputs of the lost WALs that the count has yet to cover, by log epoch.
     private final NavigableMap<Long, List<StartedOutput>> lost = new TreeMap<>();
@@ -65,8 +59,6 @@ public final class OutputLossWatch implements Stepper {
     private Cursor cursor = Cursor.END;
     private boolean isCounted;
     private LongPredicate isRecovered = _ -> false;
-    private long nextStepNanos;
-    private volatile boolean isStopped;
 
     private record Subject(String output, long logEpoch) {}
 
@@ -76,16 +68,15 @@ public final class OutputLossWatch implements Stepper {
     /// @param epoch of this start
     /// @param walEnd where the WAL ended at this start; 0 if the node had none
     public OutputLossWatch(
-            Path data, long epoch, long walEnd, OutputHistory history, Disk disk, Clocks clocks, Alarms alarms)
+            Path data, long epoch, long walEnd, NodeBatches history, Disk disk, Clocks clocks, Alarms alarms)
             throws IOException {
+        super(clocks);
         this.epoch = epoch;
         this.walEnd = walEnd;
         this.history = history;
         this.disk = disk;
-        this.clocks = clocks;
         directory = data.resolve("losses").resolve("outputs");
         this.alarms = new LossAlarms(disk, directory, alarms, _ -> Alarm.OUTPUT_ROWS_LOST);
-        nextStepNanos = clocks.monotonicNanos();
     }
 
     /// Leaves out the batches that the outputs have got from the copy of the WAL. Call this before the first step.
@@ -96,31 +87,17 @@ public final class OutputLossWatch implements Stepper {
     }
 
     @Override
-    public boolean step() {
-        long now = clocks.monotonicNanos();
-        if (now - nextStepNanos < 0) {
-            return false;
-        }
-        nextStepNanos = now + LossWatch.ROUND_NANOS;
+    boolean look() {
         try {
             alarms.clearDeleted();
-            if (!isStopped && !isCounted && (currentLog != 0 || begin())) {
-                advance(now);
+            if (!isCounted && (currentLog != 0 || begin())) {
+                advance();
+                return !isCounted;
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "the count of the lost rows of outputs is tried again later", e);
         }
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        pause.await(Math.clamp(nextStepNanos - clocks.monotonicNanos(), 0, maxNanos));
-    }
-
-    /// Keeps later steps from waiting for Postgres while the node stops. Thread-safe.
-    public void stop() {
-        isStopped = true;
     }
 
     /// @return false if Postgres does not know this start yet
@@ -147,8 +124,8 @@ public final class OutputLossWatch implements Stepper {
         }
     }
 
-    /// Takes one page, and then pauses as long as that took, to leave Postgres to its other work.
-    private void advance(long began) throws IOException {
+    /// Takes one page.
+    private void advance() throws IOException {
         if (!lost.isEmpty()) {
             Page page = history.allBefore(cursor);
             page.batches().forEach(this::count);
@@ -156,9 +133,6 @@ public final class OutputLossWatch implements Stepper {
         }
         if (lost.isEmpty()) {
             finish();
-        } else {
-            long now = clocks.monotonicNanos();
-            nextStepNanos = now + (now - began);
         }
     }
 

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 ///
 /// No index orders the batches of a node, so a page is a fixed number of the batches of all nodes, by the index on the
 /// arrival. The time of a statement thus depends neither on the size of the table nor on the node's share of it.
-public final class NodeBatches implements BatchHistory, OutputHistory {
+public final class NodeBatches implements BatchHistory {
     private static final String LOGS = """
             select l.log_epoch as current, p.log_epoch, p.follower, p.position
             from openwit_logs l
@@ -81,7 +81,7 @@ public final class NodeBatches implements BatchHistory, OutputHistory {
         return new Logs(current, handoffs);
     }
 
-    @Override
+    /// The outputs that each WAL had last, by log epoch. Each has the position that it was known to have reached.
     public NavigableMap<Long, List<StartedOutput>> lastOutputs() throws IOException {
         return database.ask(connection -> OutputRanges.last(connection, node));
     }
@@ -91,7 +91,7 @@ public final class NodeBatches implements BatchHistory, OutputHistory {
         return before(cursor, FOR_STORAGE);
     }
 
-    @Override
+    /// The next batches before the cursor, whether or not they go to storage.
     public Page allBefore(Cursor cursor) throws IOException {
         return before(cursor, ALL);
     }

@@ -9,11 +9,11 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.follower.archive.Archive;
-import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.SmallArchives;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.RunningStorage;
@@ -76,7 +76,7 @@ final class TinyNode implements AutoCloseable {
         handoff = wal.follower("handoff", true);
         metastore = wal.follower("metastore", false);
         archive = new Archive(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30).withRetention(1_000, 1 << 30)
+                SmallArchives.keeping(data.resolve("archive"), 1_000, 1 << 30)
                         .withFiles(16 << 10, 8, 8),
                 wal.follower("archive", true), disk, clocks, random, storage.telemetry);
     }

@@ -211,7 +211,7 @@ class ArchiveCompactionTest {
         for (int i = 0; i < 4; i++) {
             assertThat(compaction.step()).isTrue(); // checks the day, begins a merge, copies
         }
-        new ArchiveRetention(largeFiles().withRetention(1, 1), new FileDisk(), telemetry.alarms())
+        new ArchiveRetention(SmallArchives.keeping(dir, 1, 1), new FileDisk(), telemetry.alarms())
                 .enforce(DAY.plusDays(1), true, days -> assertThat(days).containsExactly(DAY));
         compaction.abandon();
 

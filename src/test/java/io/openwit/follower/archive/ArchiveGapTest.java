@@ -186,7 +186,7 @@ class ArchiveGapTest {
     @Test
     void aFullArchiveIsNotFailingOnceItCanRecordItsGap() throws Exception {
         archive.close();
-        ArchiveConfig config = ArchiveConfig.at(dir, 1).withLag(MAX_LAG, OnLag.GAP);
+        ArchiveConfig config = SmallArchives.lagging(dir, 1, MAX_LAG, OnLag.GAP);
         archive = new Archive(config, follower, disk, clocks, random, telemetry);
         append(1);
         run();
@@ -412,7 +412,7 @@ class ArchiveGapTest {
         Archive.leaveMissed(dir, wal.followers(), disk, clocks);
         follower = wal.follower("archive", true);
         archive = new Archive(
-                ArchiveConfig.at(dir, 1 << 30).withLag(maxLag, onLag), follower, disk, clocks, random, telemetry);
+                SmallArchives.lagging(dir, 1 << 30, maxLag, onLag), follower, disk, clocks, random, telemetry);
     }
 
     /// Appends batches while the WAL's keeper and the archive are running.

@@ -142,7 +142,7 @@ class ArchiveIndexTest {
     @Test
     void aDayThatIsDroppedIsForgotten() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(2, 1 << 30));
+        archive = archive(SmallArchives.keeping(dir, 2, 1 << 30));
         for (int day = 0; day < 4; day++) {
             wal.append(TestBatches.logs(ACME, "day " + day));
             bringUpToDate();
@@ -261,7 +261,8 @@ class ArchiveIndexTest {
         archive.close();
         FaultDisk disk = new FaultDisk();
         archive = new Archive(
-                config().withLag(64 << 10, ArchiveConfig.OnLag.GAP), wal.follower("archive", true), disk, clocks,
+                SmallArchives.lagging(dir, 1 << 30, 64 << 10, ArchiveConfig.OnLag.GAP),
+                wal.follower("archive", true), disk, clocks,
                 new Random(1), telemetry);
         archive.step(); // The archive is not behind yet.
         disk.failWrites(name -> name.endsWith(".arrows"));

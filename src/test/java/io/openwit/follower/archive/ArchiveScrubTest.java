@@ -120,8 +120,7 @@ class ArchiveScrubTest {
     @Test
     void filesThatAreWrittenMergedOrDroppedDuringARoundAreNoDamage() throws Exception {
         archive.close();
-        ArchiveConfig small = ArchiveConfig.at(data.resolve("archive"), 1 << 30)
-                .withRetention(2, 1 << 30)
+        ArchiveConfig small = SmallArchives.keeping(data.resolve("archive"), 2, 1 << 30)
                 .withFiles(1 << 20, 1, 1);
         archive = new Archive(small, follower, new FileDisk(), clocks, random, telemetry);
         for (int i = 0; i < 120; i++) {
@@ -267,7 +266,7 @@ class ArchiveScrubTest {
         for (ArchivedFile file : files) {
             for (CatalogueEntry.Archived batch : file.batches()) {
                 try (ArchivedStream stream = ArchivedStream.open(new FileDisk(), file.path())) {
-                    stream.messages(batch);
+                    ArchivedStream.messages(batch, stream.noted(batch));
                     intact.add(batch.id());
                 } catch (NoSuchFileException | MalformedBatchException _) {
                     // The batch is left out of the result.

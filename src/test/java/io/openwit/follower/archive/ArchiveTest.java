@@ -314,7 +314,7 @@ class ArchiveTest {
     @Test
     void oldDaysAreDroppedAndThePresentOneNever() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(2, 1 << 30), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 2, 1 << 30), new FileDisk());
         for (int day = 0; day < 4; day++) {
             wal.append(TestBatches.logs(ACME, "day " + day));
             drain();
@@ -323,7 +323,7 @@ class ArchiveTest {
         assertThat(allTexts()).containsExactly("day 2", "day 3");
 
         archive.close();
-        archive = archive(config().withRetention(7, 1), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 7, 1), new FileDisk());
         wal.append(TestBatches.logs(ACME, "day 4"));
         drain();
         assertThat(allTexts()).containsExactly("day 4");
@@ -333,7 +333,7 @@ class ArchiveTest {
     @Test
     void batchesOverTheSizeLimitAreSkippedUntilTheNextDay() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(7, 1).withLag(64 << 10, ArchiveConfig.OnLag.GAP), new FileDisk());
+        archive = archive(SmallArchives.lagging(dir, 1, 64 << 10, ArchiveConfig.OnLag.GAP), new FileDisk());
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing().get("archive-full")).contains("archive.retention.max_bytes is 1");
@@ -357,7 +357,7 @@ class ArchiveTest {
     @Test
     void aDayThatIsOverNeverHoldsUpTheNextHoweverFullItIs() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(7, 1), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 7, 1), new FileDisk());
         wal.append(TestBatches.logs(ACME, "first"));
         drain();
         assertThat(telemetry.alarms().standing()).containsKey("archive-full");
@@ -369,7 +369,7 @@ class ArchiveTest {
         clocks.advanceMillis(120_000);
         wal.append(TestBatches.logs(ACME, "next day"));
         archive.close();
-        archive = archive(config().withRetention(7, 1), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 7, 1), new FileDisk());
 
         for (int i = 0; i < 10; i++) {
             archive.step();
@@ -384,7 +384,7 @@ class ArchiveTest {
     @Test
     void oldDaysAreDroppedAlsoWhereNothingComes() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(2, 1 << 30), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 2, 1 << 30), new FileDisk());
         wal.append(TestBatches.logs(ACME, "old"));
         drain();
         clocks.advanceMillis(86_400_000);
@@ -404,7 +404,7 @@ class ArchiveTest {
     @Test
     void retentionDeletesForeignFilesWithTheirDayButFollowsNoLink() throws Exception {
         archive.close();
-        archive = archive(config().withRetention(1, 1 << 30), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 1, 1 << 30), new FileDisk());
         wal.append(TestBatches.logs(ACME, "old"));
         drain();
         Path day = dir.resolve("day=2026-11-24");
@@ -426,7 +426,7 @@ class ArchiveTest {
     void aDayThatCannotBeDroppedIsAlarmedAndTheArchiveGoesOn() throws Exception {
         archive.close();
         FailingDisk disk = new FailingDisk();
-        archive = archive(config().withRetention(1, 1 << 30), disk);
+        archive = archive(SmallArchives.keeping(dir, 1, 1 << 30), disk);
         wal.append(TestBatches.logs(ACME, "old"));
         drain();
         disk.failDeletes = true;
@@ -474,7 +474,7 @@ class ArchiveTest {
         archive.close();
         wal.close();
         clocks.advanceMillis(365 * 86_400_000L);
-        archive = archive(config().withRetention(7, 1 << 30), new FileDisk());
+        archive = archive(SmallArchives.keeping(dir, 7, 1 << 30), new FileDisk());
         wal.append(TestBatches.logs(ACME, "a year later"));
         drain();
         assertThat(allTexts()).containsExactly("kept", "a year later");

@@ -2,6 +2,7 @@ package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,12 +35,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the shipper's thread, except for [#waitsFor].
 public final class BucketErasure {
-    private static final long RETRY_NANOS = 5_000_000_000L;
+    private static final Duration RETRY = Duration.ofSeconds(5);
 
     private final ShipperConfig config;
     private final ObjectStore store;
     private final Disk disk;
-    private final Clocks clocks;
+    final Job job;
     private final Order order;
 
     /// The directories of the days that are left; null before the bucket is listed.
@@ -49,7 +51,6 @@ public final class BucketErasure {
     /// Packs that are tried again after all others.
     private final Queue<Listed> damaged = new ArrayDeque<>();
 
-    private long dueNanos;
     private volatile Optional<String> waitsFor;
 
     /// What to erase: all of the tenant's batches that this node has shipped, except those behind its cut, and those of
@@ -73,9 +74,8 @@ public final class BucketErasure {
         this.config = config;
         this.store = store;
         this.disk = disk;
-        this.clocks = clocks;
         this.order = order;
-        dueNanos = clocks.monotonicNanos();
+        job = Job.inRounds(RETRY, clocks, this::step);
         waitsFor = Optional.of("the objects in " + config.url() + " are being listed");
     }
 
@@ -85,16 +85,12 @@ public final class BucketErasure {
     }
 
     /// @return whether more work is due at once
-    boolean step() {
-        if (clocks.monotonicNanos() - dueNanos < 0) {
-            return false;
-        }
+    private boolean step() {
         try {
             advance();
             return true;
         } catch (IOException e) {
             waitsFor = Optional.of(String.valueOf(e.getMessage()));
-            dueNanos = clocks.monotonicNanos() + RETRY_NANOS;
             return false;
         }
     }

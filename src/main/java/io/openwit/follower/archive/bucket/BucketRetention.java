@@ -1,11 +1,14 @@
 package io.openwit.follower.archive.bucket;
 
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -17,54 +20,47 @@ import java.util.Queue;
 /// A day must have expired by the clock of the WAL and by the clock of the store. A node with an empty disk cannot
 /// tell that its clock is wrong, and must not delete what its predecessor has shipped.
 final class BucketRetention {
-    private static final long HOUR_NANOS = 3_600_000_000_000L;
-    private static final long RETRY_NANOS = 60_000_000_000L;
+    private static final Backoff RETRY = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
 
     /// Limits the names in memory. If more objects have expired, the bucket is listed again.
     private static final int MAX_EXPIRED = 20_000;
 
     private static final int DELETIONS_PER_STEP = 16;
-    private static final String SUBJECT = "retention";
 
     private final ShipperConfig config;
     private final ObjectStore store;
     private final Shipper.Followed wal;
-    private final Clocks clocks;
-    private final Alarms alarms;
+    private final Job job;
     private final Queue<ObjectUrl> expired = new ArrayDeque<>();
-    private long dueNanos;
+    private boolean isListCut;
 
     BucketRetention(ShipperConfig config, ObjectStore store, Shipper.Followed wal, Clocks clocks, Alarms alarms) {
         this.config = config;
         this.store = store;
         this.wal = wal;
-        this.clocks = clocks;
-        this.alarms = alarms;
-        dueNanos = clocks.monotonicNanos();
+        job = Job.inRounds(Duration.ofHours(1), clocks, this::deleteSome).retrying(RETRY).alarm(
+                alarms, Alarm.ARCHIVE_BUCKET_FAILING, "retention", 1,
+                e -> "expired days stay for now: " + e.getMessage());
     }
 
     /// @return whether more work is due at once
     boolean step() {
+        return job.isDue() && (!expired.isEmpty() || !wal.isClockSuspect().getAsBoolean()) && job.step();
+    }
+
+    private boolean deleteSome() throws IOException {
         try {
             if (expired.isEmpty()) {
-                if (clocks.monotonicNanos() - dueNanos < 0 || wal.isClockSuspect().getAsBoolean()) {
-                    return false;
-                }
                 findExpired();
-                dueNanos = clocks.monotonicNanos() + (expired.size() == MAX_EXPIRED ? 0 : HOUR_NANOS);
+                isListCut = expired.size() == MAX_EXPIRED;
             }
             for (int i = 0; i < DELETIONS_PER_STEP && !expired.isEmpty(); i++) {
                 store.delete(expired.remove());
             }
-            if (expired.isEmpty()) {
-                alarms.clear(Alarm.ARCHIVE_BUCKET_FAILING, SUBJECT);
-            }
-            return true;
+            return isListCut || !expired.isEmpty();
         } catch (IOException e) {
             expired.clear();
-            dueNanos = clocks.monotonicNanos() + RETRY_NANOS;
-            alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, SUBJECT, "expired days stay for now: " + e.getMessage());
-            return false;
+            throw e;
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.follower.archive.bucket;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
@@ -19,7 +20,6 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// An object with batches of all tenants and signals, opened for reading. Little-endian.
@@ -71,18 +71,12 @@ final class Pack implements Closeable {
         byte[] head = all.toByteArray();
         int length = head.length - PREFIX_BYTES;
         ByteBuffer.wrap(head).order(LITTLE_ENDIAN).put(MAGIC).putInt(length)
-                .putInt(checksum(ByteBuffer.wrap(head, PREFIX_BYTES, length)));
+                .putInt(Crc32cMath.of(ByteBuffer.wrap(head, PREFIX_BYTES, length)));
         return head;
     }
 
     private static void putText(ByteBuffer out, String text) {
         out.put((byte) text.length()).put(text.getBytes(US_ASCII));
-    }
-
-    private static int checksum(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.duplicate());
-        return (int) crc.getValue();
     }
 
     /// Requests nothing yet.
@@ -107,7 +101,7 @@ final class Pack implements Closeable {
             throw new MalformedBatchException("the index cannot have " + Integer.toUnsignedString(length) + " bytes");
         }
         ByteBuffer index = bytes(PREFIX_BYTES, length).order(LITTLE_ENDIAN);
-        if (checksum(index) != prefix.getInt(MAGIC.length + 4)) {
+        if (Crc32cMath.of(index) != prefix.getInt(MAGIC.length + 4)) {
             throw new MalformedBatchException("the index does not match its checksum");
         }
         expectedBytes = PREFIX_BYTES + (long) length;

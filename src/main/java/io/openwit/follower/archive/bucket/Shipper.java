@@ -1,6 +1,8 @@
 package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
@@ -60,7 +62,7 @@ public final class Shipper implements Stepper {
     public static final Duration ROUND = Duration.ofSeconds(30);
 
     /// The time between two rounds while a stop or a drain waits, and the first pause after a failure.
-    private static final long SHORT_ROUND_NANOS = 1_000_000_000L;
+    private static final Duration SHORT_ROUND = Duration.ofSeconds(1);
 
     /// A greater lag raises the alarm, even if nothing fails.
     private static final Duration LATE = Duration.ofMinutes(5);
@@ -80,6 +82,7 @@ public final class Shipper implements Stepper {
     private final ArchiveReader archive;
     private final ShippedMarks marks;
     private final UnshippedRows unshipped;
+    private final Job shipping;
     private final BucketRetention retention;
     private final Map<TenantId, BucketErasure> erasures = new ConcurrentHashMap<>();
     private final Wakeup wakeup = new Wakeup();
@@ -97,10 +100,9 @@ public final class Shipper implements Stepper {
     private EndpointHistory endpoints = EndpointHistory.NONE;
     private boolean isInRound;
     private long roundBeganNanos;
-    private long dueNanos;
 
-    /// The pause after the last failure; 0 after a success.
-    private long pauseNanos;
+    /// Failures since the last success.
+    private int failed;
 
     /// The position of the archive in the WAL when the current round began.
     private long roundTarget;
@@ -139,7 +141,11 @@ public final class Shipper implements Stepper {
         marks = new ShippedMarks(disk, config.archive(), config.folder());
         unshipped = new UnshippedRows(disk, config.archive(), alarms);
         retention = new BucketRetention(config, store, wal, clocks, alarms);
-        dueNanos = clocks.monotonicNanos();
+        // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
+        shipping = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
+                alarms, Alarm.ARCHIVE_BUCKET_FAILING, SHIPPING, 2, e -> failed > 1
+                        ? "batches wait on this disk: " + e.getMessage()
+                        : "the archive cannot be shipped, and the node tries again: " + e.getMessage());
     }
 
     /// Whether the bucket has all that the archive has forced. If not, the next round begins early. Thread-safe.
@@ -199,11 +205,11 @@ public final class Shipper implements Stepper {
     public boolean step() {
         boolean worked = ship();
         for (BucketErasure erasure : erasures.values()) {
-            worked |= erasure.step();
+            worked |= erasure.job.step();
         }
         erasures.values().removeIf(erasure -> erasure.waitsFor().isEmpty());
         // A stop does not wait for deletions, and a bucket that is away is not asked twice.
-        if (!isHurried && pauseNanos == 0) {
+        if (!isHurried && failed == 0) {
             worked |= retention.step();
         }
         return worked;
@@ -215,14 +221,19 @@ public final class Shipper implements Stepper {
     }
 
     private boolean ship() {
-        long now = clocks.monotonicNanos();
-        boolean isEarly = isHurried && (pauseNanos == 0 || now - roundBeganNanos >= SHORT_ROUND_NANOS);
-        if (!isInRound && now - dueNanos < 0 && !isEarly) {
-            return false;
+        if (isHurried && (failed == 0 || clocks.monotonicNanos() - roundBeganNanos >= SHORT_ROUND.toNanos())) {
+            shipping.runSoon();
         }
+        if (shipping.isDue() && !shipping.step() && failed == 0) {
+            shipping.after(ROUND.minusNanos(clocks.monotonicNanos() - roundBeganNanos));
+        }
+        return isInRound;
+    }
+
+    private boolean shipSome() throws IOException {
         try {
             if (!isInRound) {
-                beginRound(now);
+                beginRound(clocks.monotonicNanos());
             }
             putOwedSummary();
             Optional<LocalDate> day = tails.entrySet().stream()
@@ -232,20 +243,16 @@ public final class Shipper implements Stepper {
             } else {
                 endRound();
             }
+            failed = 0;
+            return isInRound;
         } catch (IOException e) {
             isInRound = false;
-            pauseNanos = Math.clamp(2 * pauseNanos, SHORT_ROUND_NANOS, ROUND.toNanos());
-            dueNanos = clocks.monotonicNanos() + pauseNanos;
-            // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
-            if (pauseNanos > SHORT_ROUND_NANOS) {
-                alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, SHIPPING, "batches wait on this disk: " + e.getMessage());
-            } else {
-                LOG.info("the archive cannot be shipped, and the node tries again: " + e.getMessage());
-            }
+            failed++;
             failures.incrementAndGet();
+            throw e;
+        } finally {
+            showLag();
         }
-        showLag();
-        return isInRound;
     }
 
     private void beginRound(long now) throws IOException {
@@ -285,7 +292,6 @@ public final class Shipper implements Stepper {
         tail.pass(slice);
         marks.set(day, tail.mark());
         putOwedSummary();
-        succeeded();
         try {
             marks.save();
         } catch (IOException e) {
@@ -342,14 +348,7 @@ public final class Shipper implements Stepper {
             shippedTo = roundTarget;
         }
         marks.save();
-        succeeded();
         isInRound = false;
-        dueNanos = roundBeganNanos + ROUND.toNanos();
-    }
-
-    private void succeeded() {
-        pauseNanos = 0;
-        alarms.clear(Alarm.ARCHIVE_BUCKET_FAILING, SHIPPING);
     }
 
     private void showLag() {

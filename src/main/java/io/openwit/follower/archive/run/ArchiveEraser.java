@@ -15,7 +15,6 @@ import io.openwit.follower.archive.bucket.Shipper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,53 +22,31 @@ import java.util.Set;
 /// Erases the files of a tenant in the archive, also if the node has stopped archiving.
 ///
 /// @param directory the directory `archive`
-/// @param writer changes the files of one day, on the thread that owns them
+/// @param writer changes the files of one day
+/// @param thread owns the files; empty if the node does not archive
 /// @param bucket empty without `archive.url`
-public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<Shipper> bucket) implements Eraser {
-    /// Calls the methods of [ArchivedTenant].
+public record ArchiveEraser(
+        Disk disk, Path directory, Writer writer, Optional<Errands> thread, Optional<Shipper> bucket)
+        implements Eraser {
+    /// Calls [ArchivedTenant#erase].
     public interface Writer {
-        List<String> days(ArchivedTenant files) throws IOException;
-
         void erase(ArchivedTenant files, String day) throws IOException;
     }
 
     /// @param thread runs tasks between the steps of the archive
     public static ArchiveEraser of(Disk disk, Path directory, Archive archive, Errands thread) {
-        return new ArchiveEraser(disk, directory, new Writer() {
-            @Override
-            public List<String> days(ArchivedTenant files) throws IOException {
-                // The step in progress may begin a day with a batch that it has read before the order.
-                return thread.call(files::days);
-            }
-
-            @Override
-            public void erase(ArchivedTenant files, String day) throws IOException {
-                thread.call(() -> {
-                    archive.erase(files, day);
-                    return true;
-                });
-            }
-        }, Optional.empty());
+        return new ArchiveEraser(disk, directory, archive::erase, Optional.of(thread), Optional.empty());
     }
 
     /// For a node with `archive.enabled: false`.
     public static ArchiveEraser ofUnused(Disk disk, Path directory, Alarms alarms) {
-        return new ArchiveEraser(disk, directory, new Writer() {
-            @Override
-            public List<String> days(ArchivedTenant files) throws IOException {
-                return files.days();
-            }
-
-            @Override
-            public void erase(ArchivedTenant files, String day) throws IOException {
-                files.erase(day, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
-            }
-        }, Optional.empty());
+        Writer writer = (files, day) -> files.erase(day, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
+        return new ArchiveEraser(disk, directory, writer, Optional.empty(), Optional.empty());
     }
 
     /// Returns an eraser that also erases what the shipper has put into the bucket.
     public ArchiveEraser with(Shipper shipper) {
-        return new ArchiveEraser(disk, directory, writer, Optional.of(shipper));
+        return new ArchiveEraser(disk, directory, writer, thread, Optional.of(shipper));
     }
 
     @Override
@@ -89,6 +66,10 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<S
         return eraseIn(bucket.orElseThrow(), erasure)::waitsFor;
     }
 
+    private <T> T onThread(Errands.Task<T> task) throws IOException {
+        return thread.isPresent() ? thread.get().call(task) : task.run();
+    }
+
     private static BucketErasure eraseIn(Shipper shipper, Erasure erasure) {
         return shipper.erase(
                 new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(), erasure.cuts()));
@@ -104,10 +85,13 @@ public record ArchiveEraser(Disk disk, Path directory, Writer writer, Optional<S
             @Override
             public Optional<String> advance() throws IOException {
                 if (shipped.isEmpty()) {
-                    for (String day : writer.days(files)) {
+                    // The step in progress may begin a day with a batch that it has read before the order.
+                    for (String day : onThread(files::days)) {
                         if (!erased.contains(day)) {
-                            writer.erase(files, day);
-                            erased.add(day);
+                            erased.add(onThread(() -> {
+                                writer.erase(files, day);
+                                return day;
+                            }));
                         }
                     }
                     // The bucket comes second, so that no later pack has batches of the tenant.

@@ -36,9 +36,6 @@ import java.util.logging.Logger;
 public final class ArchiveFollowing implements Following {
     private static final Logger LOG = Logger.getLogger(ArchiveFollowing.class.getName());
 
-    /// The archive's default limit is one part of this many of its volume.
-    private static final int VOLUME_PARTS = 5;
-
     private static final long LOOK_NANOS = 5_000_000L;
 
     private final Wiring wiring;
@@ -94,13 +91,7 @@ public final class ArchiveFollowing implements Following {
         }
         follower = wal.follower(Archive.NAME, true);
         long volume = Files.getFileStore(wiring.directory().path()).getTotalSpace();
-        ArchiveConfig config = ArchiveConfig.at(directory, 1)
-                .withRetention(
-                        wiring.get(ArchiveSettings.ARCHIVE_DAYS),
-                        wiring.get(ArchiveSettings.ARCHIVE_MAX_BYTES).orElse(Math.max(1, volume / VOLUME_PARTS)))
-                .withLag(
-                        wiring.get(ArchiveSettings.ARCHIVE_MAX_LAG).orElse(walBytes / 2),
-                        wiring.get(ArchiveSettings.ARCHIVE_ON_LAG));
+        ArchiveConfig config = ArchiveSettings.read(wiring.config(), directory, volume, walBytes);
         archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         archiving = new Errands("the archive", archive);
         shipper = bucket.map(this::shipper);

@@ -1,0 +1,23 @@
+package io.openwit.follower.archive;
+
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import java.nio.file.Path;
+
+/// Limits below those that the keys allow, so that a few batches reach them.
+public final class SmallArchives {
+    private SmallArchives() {}
+
+    public static ArchiveConfig keeping(Path dir, int days, long bytes) {
+        return of(dir, days, bytes, Long.MAX_VALUE, OnLag.BACKPRESSURE);
+    }
+
+    static ArchiveConfig lagging(Path dir, long bytes, long lagBytes, OnLag onLag) {
+        return of(dir, ArchiveSettings.ARCHIVE_DAYS.defaultValue(), bytes, lagBytes, onLag);
+    }
+
+    private static ArchiveConfig of(Path dir, int days, long bytes, long lagBytes, OnLag onLag) {
+        return new ArchiveConfig(
+                dir, days, bytes, ArchiveConfig.DEFAULT_FILE_BYTES, ArchiveConfig.DEFAULT_MAX_OPEN_FILES,
+                ArchiveConfig.DEFAULT_MAX_STREAMS, lagBytes, onLag);
+    }
+}
