@@ -6,11 +6,9 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
@@ -93,19 +91,9 @@ public final class BaseBackup implements Closeable {
     }
 
     private List<String> segments(String first, String last) throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement("select name from pg_ls_waldir() where name between ? and ?")) {
-            statement.setString(1, first);
-            statement.setString(2, last);
-            List<String> names = new ArrayList<>();
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    names.add(rows.getString(1));
-                }
-            }
-            // The short-lived files NAME.OFFSET.backup are no segments.
-            return names.stream().filter(name -> name.length() == first.length()).toList();
-        }
+        // The short-lived files NAME.OFFSET.backup are no segments.
+        return Sql.of(connection, "select name from pg_ls_waldir() where name between ? and ? and length(name) = ?",
+                first, last, first.length()).list(row -> row.getString(1));
     }
 
     /// Call this when the segments are copied. It proves that the slot has kept them until now.

@@ -3,19 +3,18 @@ package io.openwit.base.postgres;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.base.natives.LoadFailure;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -62,6 +61,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     private static final int IMMEDIATE_STOP_SECONDS = 3;
     private static final int KILL_SECONDS = 2;
+    private static final Disk DISK = new FileDisk();
     private static final String USER = "openwit";
     private static final String DATA = "data";
     private static final int PORTS_TO_TRY = 5;
@@ -90,7 +90,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     private final Path dir;
     private final PostgresPrograms programs;
-    private final FileChannel lock;
+    private final Closeable lock;
     private final String password;
     private final int port;
     private boolean closed;
@@ -107,7 +107,8 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             throws IOException {
         Path home = dir.toAbsolutePath().normalize();
         Files.createDirectories(home);
-        FileChannel lock = lock(home);
+        Closeable lock = DISK.lock(home.resolve("lock")).orElseThrow(
+                () -> new IOException(home + ": another process runs the embedded Postgres of this directory"));
         try {
             return new EmbeddedPostgresServer(home, PostgresPrograms.in(binariesCache), lock, random);
         } catch (IOException | RuntimeException e) {
@@ -121,7 +122,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         return !Files.notExists(dir.resolve(DATA));
     }
 
-    private EmbeddedPostgresServer(Path dir, PostgresPrograms programs, FileChannel lock, RandomGenerator random)
+    private EmbeddedPostgresServer(Path dir, PostgresPrograms programs, Closeable lock, RandomGenerator random)
             throws IOException {
         this.dir = dir;
         this.programs = programs;
@@ -179,21 +180,6 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
     }
 
-    private static FileChannel lock(Path home) throws IOException {
-        FileChannel channel = FileChannel.open(home.resolve("lock"), CREATE, WRITE);
-        FileLock lock;
-        try {
-            lock = channel.tryLock();
-        } catch (OverlappingFileLockException _) {
-            lock = null;
-        }
-        if (lock == null) {
-            channel.close();
-            throw new IOException(home + ": another process runs the embedded Postgres of this directory");
-        }
-        return channel;
-    }
-
     private Path data() {
         return dir.resolve(DATA);
     }
@@ -207,7 +193,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         if (Files.exists(unfinished)) {
             awaitOrphansWith("--pgdata=" + unfinished);
         }
-        PostgresPrograms.deleteTree(unfinished);
+        DISK.deleteTree(unfinished);
         Files.deleteIfExists(passwordFile());
         byte[] secret = new byte[24];
         random.nextBytes(secret);
@@ -227,7 +213,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         MEMORY_SETTINGS.forEach(setting -> command.add("--set=" + setting));
         run(command);
         Files.move(unfinished, data(), ATOMIC_MOVE);
-        forceDirectory(dir);
+        DISK.syncDirectory(dir);
     }
 
     /// Kubernetes opens all files of a volume to its `fsGroup` at each mount.
@@ -413,11 +399,5 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
         List<String> lines = new String(Files.readAllBytes(file), UTF_8).lines().toList();
         return String.join(" | ", lines.subList(Math.max(0, lines.size() - 4), lines.size()));
-    }
-
-    private static void forceDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, READ)) {
-            channel.force(true);
-        }
     }
 }

@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.disk.FileDisk;
 import io.openwit.base.natives.CodeDirectory;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -157,7 +157,7 @@ public final class PostgresPrograms {
             }
             Path unfinished = wanted.resolveSibling(UNPACKING);
             // A killed process may have left it.
-            deleteTree(unfinished);
+            new FileDisk().deleteTree(unfinished);
             content.writeTo(Files.createDirectory(unfinished, OWNER_ONLY));
             forceTree(unfinished);
             Files.move(unfinished, wanted, ATOMIC_MOVE);
@@ -204,17 +204,6 @@ public final class PostgresPrograms {
                 try (FileChannel file = FileChannel.open(path, READ)) {
                     file.force(true);
                 }
-            }
-        }
-    }
-
-    static void deleteTree(Path root) throws IOException {
-        if (!Files.exists(root)) {
-            return;
-        }
-        try (Stream<Path> tree = Files.walk(root)) {
-            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
             }
         }
     }

@@ -555,7 +555,8 @@ public final class Metrics {
     /// Declares the metrics of the JVM and the process, under the names that Prometheus's clients give them.
     public Metrics() {
         memory("jvm_memory_used_bytes", "Memory of the JVM in use", MemoryUsage::getUsed);
-        memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system", MemoryUsage::getCommitted);
+        memory("jvm_memory_committed_bytes", "Memory that the JVM has taken from the system",
+                MemoryUsage::getCommitted);
         memory("jvm_memory_max_bytes", "Most memory that the JVM may take; -1 without a limit", MemoryUsage::getMax);
         collections("jvm_gc_collection_seconds", "Time in garbage collections");
         figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones",

@@ -55,8 +55,8 @@ record BatchDays(int kept, long maxBytes) {
     /// Unlike `create table … partition of`, `attach partition` needs no exclusive lock on the table of batches.
     private static void attach(Connection connection, LocalDate day) throws SQLException {
         Sql.execute(connection, "create table " + name(day) + " (like openwit_batches including constraints)");
-        Sql.execute(connection, "alter table openwit_batches attach partition " + name(day) + " for values from ('" + day
-                + " 00:00+00') to ('" + day.plusDays(1) + " 00:00+00')");
+        Sql.execute(connection, "alter table openwit_batches attach partition " + name(day) + " for values from ('"
+                + day + " 00:00+00') to ('" + day.plusDays(1) + " 00:00+00')");
     }
 
     /// Drops the days that are older than the retention. While the table is in use, they stay until a later call.
