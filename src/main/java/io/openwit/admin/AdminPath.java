@@ -282,13 +282,36 @@ public enum AdminPath {
         return access;
     }
 
-    String path() {
+    public String path() {
         return definition.path();
     }
 
     /// The text in place of `ID`, in a path for which [#of] returns this entry.
     String idIn(String requested) {
-        return requested.substring(beforeId().length());
+        return path().endsWith(ID) ? requested.substring(beforeId().length()) : "";
+    }
+
+    /// The answer of a node that lacks the part behind this path.
+    public RouteException missing() {
+        return RouteException.unknown(switch (this) {
+            case QUERY -> "this node has no storage: ask a storage node";
+            case BATCH, BATCHES -> "this node keeps no metadata of batches: ask an ingest node";
+            case LETTERS, LETTER, REDRIVE, SET_ASIDE ->
+                "this node has no dead letters: ask an ingest node or a gateway";
+            case SCHEMAS -> "this node has no gateway, or is still starting: ask a gateway";
+            case KAFKA ->
+                "this node reads no topic: ingestion.sources.kafka.enabled is false, or the node is still starting";
+            default -> "this node has nothing to show here: ask a node with another role";
+        });
+    }
+
+    String whyTooLarge() {
+        return switch (this) {
+            case QUERY -> "a query can have at most " + AdminHandler.MAX_BODY_BYTES + " bytes";
+            case REDRIVE -> "too many ids: send fewer, or none for all letters";
+            case ERASE, ERASE_PLAN, ERASE_HOLD, ERASE_STATE -> "the body names too many nodes";
+            default -> "the body is too large";
+        };
     }
 
     private String beforeId() {

@@ -1,10 +1,14 @@
 package io.openwit.admin;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.net.HeadDeadline;
 import io.openwit.base.net.LargeHeaders;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.config.AdminSettings;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -13,31 +17,22 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
-/// The admin address: `/metrics`, `/health/live`, `/health/ready`, `/api/batches/ID`, `/api/deadletters`,
-/// `/api/sources/kafka` and `/api/query`, over HTTP/1.1, with or without TLS.
+/// The admin address: serves each [AdminPath] over HTTP/1.1, with or without TLS.
 public final class AdminServer implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 256;
     private static final int MAX_THREADS = 8;
     private static final int MIN_THREADS = 3;
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
 
     private final Server server;
     private final ServerConnector connector;
     private final AdminHandler handler;
 
     /// @param virtualThreads runs each request, which may wait for a query or for Postgres
-    public AdminServer(AdminConfig config, AdminApi api, Telemetry telemetry, Executor virtualThreads) {
-        this(config, telemetry, new AdminHandler(config, api, telemetry, virtualThreads));
-        serve(api);
-    }
-
-    /// A server that answers only for metrics and health, and with 503 for all other paths, until [#serve] is called.
-    public static AdminServer ofStartingNode(
-            AdminConfig config, AdminApi api, Telemetry telemetry, Executor virtualThreads) {
-        return new AdminServer(config, telemetry, new AdminHandler(config, api, telemetry, virtualThreads));
-    }
-
-    private AdminServer(AdminConfig config, Telemetry telemetry, AdminHandler handler) {
-        this.handler = handler;
+    public AdminServer(
+            Config config, AdminGuard guard, Supplier<NodeStatus> status, Telemetry telemetry,
+            Executor virtualThreads) {
+        handler = new AdminHandler(guard, status, telemetry, virtualThreads);
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MIN_THREADS);
         threads.setName("admin");
         threads.setDaemon(true);
@@ -45,22 +40,21 @@ public final class AdminServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         http.setRequestHeaderSize(LargeHeaders.MAX_BYTES);
         http.setSendServerVersion(false);
-        connector = new ServerConnector(server, 1, 1, protocols(config, telemetry, new HttpConnectionFactory(http)));
-        connector.setHost(config.bind());
-        connector.setPort(config.port());
-        connector.setIdleTimeout(config.idleTimeout().toMillis());
+        connector = new ServerConnector(server, 1, 1, protocols(guard, telemetry, new HttpConnectionFactory(http)));
+        connector.setHost(config.get(AdminSettings.ADMIN_BIND));
+        connector.setPort(config.get(AdminSettings.ADMIN_PORT));
+        connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         server.addConnector(connector);
         server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, connector));
         server.setHandler(new SlowHeads(connector, HeadDeadline.LIMIT, handler));
         server.setStopTimeout(0);
     }
 
-    private static ConnectionFactory[] protocols(AdminConfig config, Telemetry telemetry, HttpConnectionFactory http) {
-        if (config.tls().isEmpty()) {
+    private static ConnectionFactory[] protocols(AdminGuard guard, Telemetry telemetry, HttpConnectionFactory http) {
+        if (guard.tls.isEmpty()) {
             return new ConnectionFactory[] {http};
         }
-        ConnectionFactory encrypted =
-                config.tls().get().forJetty(http.getProtocol(), AdminHandler.DOOR, telemetry.audit());
+        ConnectionFactory encrypted = guard.tls.get().forJetty(http.getProtocol(), AdminGuard.DOOR, telemetry.audit());
         return new ConnectionFactory[] {encrypted, http};
     }
 
@@ -74,9 +68,14 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    /// Serves all paths from here on.
-    public void serve(AdminApi api) {
-        handler.endStart(api);
+    /// May be called at any time. A path without a route answers with [AdminPath#missing].
+    public void add(AdminPath path, AdminRoute route) {
+        handler.routes.put(path, route);
+    }
+
+    /// Until this is called, the paths below `/api` answer with 503.
+    public void endStart() {
+        handler.isStarting = false;
     }
 
     /// The port that the server listens on. Valid after [#start].

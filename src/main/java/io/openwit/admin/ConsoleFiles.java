@@ -1,8 +1,5 @@
 package io.openwit.admin;
 
-import static io.openwit.admin.Answers.error;
-import static io.openwit.admin.Answers.send;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -12,7 +9,6 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.util.Callback;
 
 /// Serves the files of the console from the class path. They have no data of the node, so they need no token.
 final class ConsoleFiles {
@@ -48,16 +44,14 @@ final class ConsoleFiles {
         headers.put(HttpHeader.CACHE_CONTROL, "no-store");
     }
 
-    static void serve(String name, Response response, Callback callback) throws IOException {
+    static void serve(String name, AdminReply reply) throws IOException, RouteException {
         Matcher parts = NAME.matcher(name);
         String resource = LIBRARIES.getOrDefault(name, "/console/" + name);
         try (InputStream file = parts.matches() ? ConsoleFiles.class.getResourceAsStream(resource) : null) {
             if (file == null) {
-                error(response, callback, HttpStatus.NOT_FOUND_404, "the console has no such file");
-            } else {
-                send(response, callback, HttpStatus.OK_200, TYPES.getOrDefault(parts.group(1), ""),
-                        file.readAllBytes());
+                throw RouteException.unknown("the console has no such file");
             }
+            reply.whole(HttpStatus.OK_200, TYPES.getOrDefault(parts.group(1), ""), file.readAllBytes());
         }
     }
 }

@@ -1,9 +1,11 @@
 package io.openwit.admin;
 
+import io.openwit.base.telemetry.Alarms;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What `/health/ready` says about the node, besides its alarms.
+/// What `/health/ready` says about the node.
 ///
 /// @param ready whether the node accepts traffic
 /// @param state why it does or does not, such as `draining`
@@ -18,4 +20,17 @@ public record NodeStatus(
         String node,
         String role,
         Map<String, String> doors,
-        boolean syncOnWrite) {}
+        boolean syncOnWrite,
+        List<Standing> alarms) {
+    /// An alarm.
+    public record Standing(String name, String detail) {}
+
+    public static List<Standing> standing(Alarms alarms) {
+        return alarms.standing().entrySet().stream().map(its -> new Standing(its.getKey(), its.getValue())).toList();
+    }
+
+    NodeStatus withoutTenants() {
+        return new NodeStatus(ready, state, detail, node, role, doors, syncOnWrite,
+                alarms.stream().map(alarm -> new Standing(alarm.name, Alarms.withoutTenants(alarm.detail))).toList());
+    }
+}

@@ -50,6 +50,12 @@ abstract class AdminCommand implements Callable<Integer> {
         }
     }
 
+    /// Prints a line at once.
+    final void say(String line) {
+        spec.commandLine().getOut().println(line);
+        spec.commandLine().getOut().flush();
+    }
+
     private AdminClient connect() throws CommandException, ConfigException {
         Optional<LocalNode> node = localNode();
         if (url != null || node.isEmpty()) {

@@ -27,7 +27,8 @@ final class BatchCommand extends AdminCommand {
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
-        print("", admin.get("/api/batches/" + batch), spec.commandLine().getOut());
+        // The page is read as a map, so that the fields of a newer node are printed too.
+        print("", admin.get("/api/batches/" + batch, Map.class), spec.commandLine().getOut());
         return ExitCode.DONE;
     }
 

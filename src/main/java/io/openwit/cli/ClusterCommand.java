@@ -1,14 +1,12 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.ClusterPage;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /// `cluster`.
@@ -22,26 +20,25 @@ final class ClusterCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        Map<String, @Nullable Object> page = admin.get(PATH);
+        ClusterPage.Members page = admin.get(PATH, ClusterPage.Members.class);
         PrintWriter out = spec.commandLine().getOut();
         out.printf(FORM, "node", "roles", "state", "used", "waiting", "share", "admin address");
-        for (Map<?, ?> member : members(page)) {
-            boolean leads = member.get("node") != null && member.get("node").equals(page.get("leader"));
+        for (ClusterPage.Shown member : page.members()) {
             out.printf(
                     FORM,
-                    member.get("node"),
-                    words(member.get("roles")) + (leads ? " (leads)" : ""),
-                    member.get("state"),
-                    member.get("used_percent") + " %",
-                    member.get("waiting"),
-                    member.get("share_percent") + " %",
-                    member.get("doors") instanceof Map<?, ?> doors ? adminAddress(doors) : "");
+                    member.node(),
+                    String.join(",", member.roles()) + (member.node().equals(page.leader()) ? " (leads)" : ""),
+                    member.state(),
+                    member.usedPercent() + " %",
+                    member.waiting(),
+                    member.sharePercent() + " %",
+                    adminAddress(member.doors()));
         }
         return ExitCode.DONE;
     }
 
     /// An address on loopback is the same on all machines, so it gets the name of its machine.
-    static String adminAddress(Map<?, ?> doors) {
+    static String adminAddress(Map<String, String> doors) {
         if (!(doors.get("admin") instanceof String admin)) {
             return "";
         }
@@ -50,17 +47,5 @@ final class ClusterCommand extends AdminCommand {
             return HostPort.isLoopback(machine) ? admin : admin + " on " + machine;
         }
         return admin;
-    }
-
-    private static String words(@Nullable Object roles) {
-        return roles instanceof List<?> list
-                ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
-                : String.valueOf(roles);
-    }
-
-    static List<Map<?, ?>> members(Map<String, @Nullable Object> page) {
-        return page.get("members") instanceof List<?> list
-                ? list.stream().<Map<?, ?>>map(member -> (Map<?, ?>) member).toList()
-                : List.of();
     }
 }

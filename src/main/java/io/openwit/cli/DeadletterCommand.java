@@ -3,6 +3,9 @@ package io.openwit.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import io.openwit.admin.PageJson;
+import io.openwit.admin.api.LetterPages;
+import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalText;
@@ -10,7 +13,8 @@ import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -56,36 +60,34 @@ final class DeadletterCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             PrintWriter out = spec.commandLine().getOut();
-            List<?> letters = list(admin.get(narrowed(PATH + "?limit=" + limit, '&')), "dead_letters");
+            List<?> letters =
+                    admin.get(narrowed(PATH + "?limit=" + limit, '&'), LetterPages.Listing.class).deadLetters();
             if (letters.isEmpty()) {
                 out.println("there are no dead letters");
                 return ExitCode.DONE;
             }
             out.printf(FORM, "id", "tenant", "signal", "rows", "at", "place: reason");
             for (Object letter : letters) {
-                if (letter instanceof Map<?, ?> of) {
-                    out.printf(FORM, field(of, "id"), field(of, "tenant"), field(of, "signal"), field(of, "rows"),
-                            field(of, "at"), output(of) + place(of) + ": " + field(of, "reason"));
-                }
+                Line of = PageJson.as(Line.class, letter);
+                out.printf(FORM, known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at),
+                        of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason);
             }
             return ExitCode.DONE;
         }
 
-        private static String output(Map<?, ?> letter) {
-            return letter.containsKey("output") ? "output " + letter.get("output") + " at " : "";
+        /// What is printed of the letters of all kinds. A damaged letter may lack fields.
+        private record Line(
+                String id, @Nullable String tenant, @Nullable String signal, @Nullable Long rows, @Nullable String at,
+                Optional<String> output, @Nullable String topic, long partition, long offset,
+                Optional<String> endpoint, @Nullable String source, String reason) {
+            /// The Kafka record, the endpoint that refused the batch, or the door that refused the rows.
+            String place() {
+                return topic != null ? topic + "/" + partition + " offset " + offset : endpoint.orElse(known(source));
+            }
         }
 
-        /// The Kafka record, the endpoint that refused the batch, or the door that refused the rows.
-        private static String place(Map<?, ?> letter) {
-            return letter.containsKey("topic")
-                    ? letter.get("topic") + "/" + letter.get("partition") + " offset " + letter.get("offset")
-                    : String.valueOf(letter.containsKey("endpoint") ? letter.get("endpoint") : field(letter, "source"));
-        }
-
-        /// A damaged letter may lack fields.
-        private static Object field(Map<?, ?> letter, String name) {
-            Object value = letter.get(name);
-            return value == null ? "?" : value;
+        private static String known(@Nullable Object value) {
+            return Objects.toString(value, "?");
         }
     }
 
@@ -118,14 +120,11 @@ final class DeadletterCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
-            Map<String, @Nullable Object> result = admin.post(narrowed(PATH + "/redrive", '?'), chosen);
-            List<?> reasons = list(result, "reasons");
-            reasons.forEach(line -> spec.commandLine().getErr().println(line));
-            String counts = result.get("stored") + " stored, " + result.get("refused") + " refused";
-            spec.commandLine().getOut().println(counts);
+            Redriven result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, Redriven.class);
+            result.reasons().forEach(spec.commandLine().getErr()::println);
+            say(result.stored() + " stored, " + result.refused() + " refused");
             // A `partial_success` leaves no letter, but a reason.
-            boolean isComplete = Integer.valueOf(0).equals(result.get("refused")) && reasons.isEmpty();
-            return isComplete ? ExitCode.DONE : ExitCode.FAILED;
+            return result.refused() == 0 && result.reasons().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 
@@ -140,15 +139,9 @@ final class DeadletterCommand extends CommandGroup {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            List<?> letters = list(admin.post(narrowed(PATH + "/set-aside", '?'), id), "letters");
-            for (Object letter : letters.isEmpty() ? List.of(id) : letters) {
-                spec.commandLine().getOut().println(letter + " is a dead letter");
-            }
+            LetterPages.Moved moved = admin.post(narrowed(PATH + "/set-aside", '?'), id, LetterPages.Moved.class);
+            moved.letters().orElse(List.of(id)).forEach(letter -> say(letter + " is a dead letter"));
             return ExitCode.DONE;
         }
-    }
-
-    private static List<?> list(Map<String, @Nullable Object> fields, String name) {
-        return fields.get(name) instanceof List<?> items ? items : List.of();
     }
 }

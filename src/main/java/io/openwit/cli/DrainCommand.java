@@ -1,19 +1,23 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.ArchiveSizes;
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.api.ClusterPage.Members;
+import io.openwit.admin.console.flow.FlowView;
+import io.openwit.admin.console.flow.NodesPage;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.client.Polling;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -30,19 +34,20 @@ import picocli.CommandLine.Parameters;
             "Leave an ingest node running for 5 minutes, so that clients' retries of its rows are recognised."
         })
 class DrainCommand extends AdminCommand {
-    private static final long LOOK_MILLIS = 500;
+    /// Looks may fail, because the node that is asked may be restarted meanwhile.
+    private static final Polling POLLING = new Polling(Duration.ofMillis(500), 60);
 
     /// Looks between two lines about the progress.
     private static final int LOOKS_PER_LINE = 20;
-
-    /// Consecutive looks that may fail, because the node that is asked may be restarted meanwhile.
-    private static final int MAX_FAILURES = 60;
 
     /// Looks after which a node should have noticed the command.
     private static final int MAX_UNNOTICED = 60;
 
     @Parameters(paramLabel = "NODE", arity = "0..1", description = "Its node.id. Default: the node at --url.")
     private @Nullable String node;
+
+    /// Whether the node has shown that it knows the command.
+    private boolean isNoticed;
 
     /// Whether the node is to be empty in the end.
     boolean drains() {
@@ -52,100 +57,80 @@ class DrainCommand extends AdminCommand {
     @Override
     final int run(AdminClient admin) throws CommandException, InterruptedException {
         try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "draining", Unit.ROWS)) {
-            return run(admin, bar);
+            String chosen = node == null ? "" : node;
+            Members first = admin.post(ClusterCommand.PATH + (drains() ? "/drain" : "/undrain"), chosen, Members.class);
+            String name = chosen.isEmpty() ? String.valueOf(first.node()) : chosen;
+            POLLING.until(first, () -> admin.get(ClusterCommand.PATH, Members.class), (page, looks) -> {
+                boolean isOver = isOver(admin, page, name, looks);
+                if (!isOver && drains() && bar.isShown()) {
+                    backlogRows(admin, name, name.equals(page.node())).ifPresentOrElse(bar::showLeft, () -> bar.add(0));
+                }
+                return isOver;
+            });
+            return ExitCode.DONE;
         }
     }
 
-    private int run(AdminClient admin, ProgressBar bar) throws CommandException, InterruptedException {
-        PrintWriter out = spec.commandLine().getOut();
-        String chosen = node == null ? "" : node;
-        Map<String, @Nullable Object> page =
-                admin.post(ClusterCommand.PATH + (drains() ? "/drain" : "/undrain"), chosen);
-        String name = chosen.isEmpty() ? String.valueOf(page.get("node")) : chosen;
-        int failures = 0;
-        boolean noticed = false;
-        for (int looks = 0;; looks++) {
-            Map<?, ?> member = member(page, name);
-            String state = String.valueOf(member.get("state"));
-            boolean isDraining = state.startsWith("drain");
-            if (!Boolean.TRUE.equals(member.get("alive"))) {
-                return say(out, name + " is not running, and takes " + (drains() ? "no work" : "work")
-                        + " when it starts", ExitCode.DONE);
-            }
-            if (drains() && state.equals("drained")) {
-                out.println(name + " is empty and may be stopped");
-                return say(out, leftBehind(admin, name, member), ExitCode.DONE);
-            }
-            if (!drains() && !isDraining) {
-                return say(out, name + " takes work again", ExitCode.DONE);
-            }
-            noticed = noticed || isDraining == drains();
-            if (drains() && !isDraining && noticed) {
-                throw CommandException.failed(name + " takes work again, because of another `undrain`");
-            }
-            if (!noticed && looks >= MAX_UNNOTICED) {
-                throw CommandException.failed(
-                        name + " has not noticed the command yet; `openwit cluster` shows its state");
-            }
-            if (looks % LOOKS_PER_LINE == 0 && drains()) {
-                out.println(name + " is draining, and still has work" + awaited(member));
-                out.flush();
-            }
-            if (drains() && bar.isShown()) {
-                OptionalLong left = backlogRows(admin, name, name.equals(page.get("node")));
-                left.ifPresentOrElse(bar::showLeft, () -> bar.add(0));
-            }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            try {
-                page = admin.get(ClusterCommand.PATH);
-                failures = 0;
-            } catch (CommandException e) {
-                if (++failures > MAX_FAILURES) {
-                    throw e;
-                }
-            }
+    /// Also tells the operator how far the node has come.
+    private boolean isOver(AdminClient admin, Members page, String name, int looks)
+            throws CommandException, InterruptedException {
+        ClusterPage.Shown member = page.members().stream().filter(of -> name.equals(of.node())).findAny().orElse(null);
+        if (member == null || !member.alive()) {
+            say(name + " is not running, and takes " + (drains() ? "no work" : "work") + " when it starts");
+            return true;
         }
+        if (drains() && member.state().equals("drained")) {
+            say(name + " is empty and may be stopped");
+            say(leftBehind(admin, member));
+            return true;
+        }
+        boolean isDraining = member.state().startsWith("drain");
+        if (!drains() && !isDraining) {
+            say(name + " takes work again");
+            return true;
+        }
+        isNoticed |= isDraining == drains();
+        if (drains() && !isDraining && isNoticed) {
+            throw CommandException.failed(name + " takes work again, because of another `undrain`");
+        }
+        if (!isNoticed && looks >= MAX_UNNOTICED) {
+            throw CommandException.failed(name + " has not noticed the command yet; `openwit cluster` shows its state");
+        }
+        if (looks % LOOKS_PER_LINE == 0 && drains()) {
+            say(name + " is draining, and still has work"
+                    + member.waitsFor().map(names -> ": rows for " + String.join(", ", names)).orElse(""));
+        }
+        return false;
     }
 
     /// The rows that the node's slowest follower has yet to pass; empty if the node that is asked cannot tell.
     private static OptionalLong backlogRows(AdminClient admin, String name, boolean isAsked)
             throws InterruptedException {
         try {
-            Stream<Map<?, ?>> nodes = isAsked
-                    ? Stream.of(admin.get("/api/flow"))
-                    : objects(admin.get("/api/flow/nodes").get("nodes")).filter(of -> name.equals(of.get("node")));
-            return nodes.flatMap(of -> objects(of.get("followers")))
-                    .flatMapToLong(follower -> follower.get("lag_rows") instanceof Number rows
-                            ? LongStream.of(rows.longValue())
-                            : LongStream.empty())
-                    .max();
+            Stream<Long> lags = isAsked
+                    ? admin.get("/api/flow", FlowView.class).followers().stream().map(FlowView.FollowerStage::lagRows)
+                    : admin.get("/api/flow/nodes", NodesPage.Nodes.class).nodes().stream()
+                            .filter(of -> name.equals(of.node()))
+                            .flatMap(of -> of.followers().stream())
+                            .flatMap(follower -> Stream.ofNullable(follower.lagRows()));
+            return lags.mapToLong(Long::longValue).max();
         } catch (CommandException _) {
             return OptionalLong.empty(); // the drain goes on, and its own calls report a node that fails
         }
     }
 
-    private static Stream<Map<?, ?>> objects(@Nullable Object list) {
-        return list instanceof List<?> items ? items.stream().map(item -> (Map<?, ?>) item) : Stream.empty();
-    }
-
-    /// Only the draining node itself knows what it waits for.
-    private static String awaited(Map<?, ?> member) {
-        return member.get("waits_for") instanceof List<?> names
-                ? names.stream().map(String::valueOf).collect(Collectors.joining(", ", ": rows for ", ""))
-                : "";
-    }
-
     /// What a drain does not move.
-    private static String leftBehind(AdminClient admin, String name, Map<?, ?> member) throws InterruptedException {
-        if (!(member.get("roles") instanceof List<?> roles && roles.contains(MemberRole.INGEST.label()))) {
+    private static String leftBehind(AdminClient admin, ClusterPage.Shown member) throws InterruptedException {
+        if (!member.roles().contains(MemberRole.INGEST.label())) {
             return "Its dead letters stay on the node, and deleting its volume deletes them.";
         }
         String size;
-        Object withGaps = null;
+        Optional<List<String>> withGaps = Optional.empty();
         try {
-            Map<String, @Nullable Object> archive = admin.get(ClusterCommand.PATH + "/archive?node=" + name);
-            size = "days: " + archive.get("days") + ", bytes: " + archive.get("bytes");
-            withGaps = archive.get("outputs_with_gaps");
+            ArchiveSizes.Size archive =
+                    admin.get(ClusterCommand.PATH + "/archive?node=" + member.node(), ArchiveSizes.Size.class);
+            size = "days: " + archive.days() + ", bytes: " + archive.bytes();
+            withGaps = archive.outputsWithGaps();
         } catch (CommandException e) {
             size = "`openwit archive ls` shows its size, which is not known here: " + e.getMessage();
         }
@@ -154,26 +139,14 @@ class DrainCommand extends AdminCommand {
     }
 
     /// Only the node itself knows the gaps of its outputs.
-    private static String gapAdvice(@Nullable Object outputsWithGaps) {
-        if (!(outputsWithGaps instanceof List<?> names)) {
+    private static String gapAdvice(Optional<List<String>> outputsWithGaps) {
+        if (outputsWithGaps.isEmpty()) {
             return "\nIf it has the alarm output-gap, fill the gaps before you delete the volume.";
         }
-        return names.stream()
+        return outputsWithGaps.get().stream()
                 .map(name -> "\nOutput " + name + " still lacks rows that only this archive has: run `openwit archive"
                         + " restore DATA_DIR --output " + name + " --config FILE --gaps` before you delete the volume.")
                 .collect(Collectors.joining());
-    }
-
-    private static Map<?, ?> member(Map<String, @Nullable Object> page, String name) {
-        return ClusterCommand.members(page).stream()
-                .filter(member -> name.equals(member.get("node")))
-                .findFirst()
-                .orElse(Map.of());
-    }
-
-    private static int say(PrintWriter out, String line, int exitCode) {
-        out.println(line);
-        return exitCode;
     }
 
     /// `undrain`.

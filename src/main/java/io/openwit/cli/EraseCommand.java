@@ -5,8 +5,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.client.Polling;
 import java.io.Console;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
             "Exits with 0 only if all nodes have finished."
         })
 final class EraseCommand extends AdminCommand {
-    private static final long LOOK_MILLIS = 100;
+    private static final Polling POLLING = new Polling(Duration.ofMillis(100), 0);
     private static final long RENEW_MILLIS = 1_000;
 
     /// The longest time for which the command keeps a tenant paused while another node's storage erases it.
@@ -65,17 +66,16 @@ final class EraseCommand extends AdminCommand {
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         TenantId tenant = tenant();
-        PrintWriter out = spec.commandLine().getOut();
         try (ErasureScope scope = new ErasureScope(tenant, this::connect)) {
             scope.find(admin, furtherUrls, without);
             if (isLooking) {
                 scope.look();
             } else {
-                showPlan(scope, out);
+                showPlan(scope);
                 confirm();
                 erase(scope);
             }
-            return report(scope, out);
+            return report(scope);
         }
     }
 
@@ -87,26 +87,25 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private void showPlan(ErasureScope scope, PrintWriter out) {
-        out.println("Tenant " + name + " has:");
+    private void showPlan(ErasureScope scope) {
+        say("Tenant " + name + " has:");
         boolean isKnown = false;
         for (ErasingNode node : scope.nodes()) {
-            for (Map.Entry<?, ?> place : node.places().entrySet()) {
+            for (Map.Entry<?, ?> place : node.plan().places().entrySet()) {
                 if (place.getValue() != null) {
-                    out.println("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
+                    say("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
                     isKnown = true;
                 }
             }
-            for (Object why : node.listed("turned_off")) {
-                out.println("  " + node.name() + ": out of reach: " + why);
+            for (String why : node.plan().turnedOff()) {
+                say("  " + node.name() + ": out of reach: " + why);
                 isKnown = true;
             }
         }
         if (!isKnown) {
-            out.println("  nothing, unless its rows are only in a WAL. Check the name: upper and lower case differ.");
+            say("  nothing, unless its rows are only in a WAL. Check the name: upper and lower case differ.");
         }
-        scope.missing().forEach((other, why) -> out.println("  " + other + ": out of reach: " + why));
-        out.flush();
+        scope.missing().forEach((other, why) -> say("  " + other + ": out of reach: " + why));
     }
 
     private void confirm() throws CommandException {
@@ -126,7 +125,7 @@ final class EraseCommand extends AdminCommand {
     /// With several nodes, all ingest nodes pause the tenant until each storage has deleted its files. Otherwise a
     /// storage would get later rows first and refuse the order, or a former owner would take later rows for duplicates
     /// of erased ones.
-    private void erase(ErasureScope scope) throws InterruptedException {
+    private void erase(ErasureScope scope) throws CommandException, InterruptedException {
         List<ErasingNode> held = new ArrayList<>();
         long began;
         try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -136,11 +135,8 @@ final class EraseCommand extends AdminCommand {
                     holders.execute(() -> keepPaused(node));
                 });
                 began = System.nanoTime();
-                while (!held.isEmpty()
-                        && scope.nodes().stream().anyMatch(node -> node.answers() && node.isErasing(Place.STORAGE))
-                        && System.nanoTime() - began < MAX_HOLD.toNanos()) {
-                    look(scope.nodes());
-                }
+                await(scope, began + MAX_HOLD.toNanos(),
+                        node -> held.isEmpty() || !node.answers() || !node.isErasing(Place.STORAGE));
             } finally {
                 holders.shutdownNow();
             }
@@ -148,10 +144,7 @@ final class EraseCommand extends AdminCommand {
         for (ErasingNode node : held) {
             node.hold(false);
         }
-        while (!scope.nodes().stream().allMatch(ErasingNode::hasDoneItsPart)
-                && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(waitSeconds)) {
-            look(scope.nodes());
-        }
+        await(scope, began + TimeUnit.SECONDS.toNanos(waitSeconds), ErasingNode::hasDoneItsPart);
     }
 
     /// @param onHeld takes each node that has begun a pause for the other nodes
@@ -189,27 +182,32 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private static void look(List<ErasingNode> nodes) throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+    private static void await(ErasureScope scope, long endNanos, Predicate<ErasingNode> isDone)
+            throws CommandException, InterruptedException {
+        POLLING.until(scope.nodes(), () -> look(scope.nodes()),
+                (nodes, _) -> nodes.stream().allMatch(isDone) || System.nanoTime() - endNanos >= 0);
+    }
+
+    private static List<ErasingNode> look(List<ErasingNode> nodes) throws InterruptedException {
         for (ErasingNode node : nodes) {
             if (!node.isFinished()) {
                 node.look();
             }
         }
+        return nodes;
     }
 
-    private int report(ErasureScope scope, PrintWriter out) throws CommandException {
+    private int report(ErasureScope scope) throws CommandException {
         List<ErasingNode> nodes = scope.nodes();
-        nodes.forEach(node -> node.report().forEach(line -> out.println(node.name() + ": " + line)));
-        scope.missing().forEach((other, why) -> out.println(other + ": NOT ERASED: " + why));
+        nodes.forEach(node -> node.report().forEach(line -> say(node.name() + ": " + line)));
+        scope.missing().forEach((other, why) -> say(other + ": NOT ERASED: " + why));
         List<String> beyond = new ArrayList<>(without);
         nodes.stream()
-                .flatMap(node -> node.listed("outputs").stream())
+                .flatMap(node -> node.plan().outputs().stream())
                 .distinct()
                 .forEach(output -> beyond.add("the backend of output " + output));
         beyond.addAll(List.of("backups", "Kafka topics", "the tenant's name in logs, the audit file and metadata"));
-        out.println("This command does not erase: " + String.join(", ", beyond) + ".");
-        out.flush();
+        say("This command does not erase: " + String.join(", ", beyond) + ".");
         if (!scope.missing().isEmpty()) {
             throw CommandException.failed("tenant " + name + " is not erased on "
                     + String.join(", ", scope.missing().keySet()) + ": run the command again when it can reach them,"
@@ -219,7 +217,7 @@ final class EraseCommand extends AdminCommand {
             throw CommandException.failed("tenant " + name + " is not erased yet; a node that has the order goes on by"
                     + " itself, and `openwit erase --tenant " + name + " --status` shows how far it has come");
         }
-        out.println("Tenant " + name + " is erased on "
+        say("Tenant " + name + " is erased on "
                 + nodes.stream().map(ErasingNode::name).collect(Collectors.joining(", ")) + ".");
         return ExitCode.DONE;
     }

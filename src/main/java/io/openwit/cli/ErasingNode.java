@@ -1,5 +1,8 @@
 package io.openwit.cli;
 
+import io.openwit.admin.PageJson;
+import io.openwit.admin.erase.ErasurePages.Plan;
+import io.openwit.admin.erase.ErasurePages.State;
 import io.openwit.base.erase.Place;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
@@ -11,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A node that `erase` has reached, with its last answers.
@@ -21,8 +23,8 @@ final class ErasingNode {
 
     private final AdminClient admin;
     private final String query;
-    private final Map<String, @Nullable Object> plan;
-    private Map<String, @Nullable Object> state = Map.of();
+    private final Plan plan;
+    private State state = PageJson.as(State.class, Map.of());
 
     /// Why the last call has failed; null if it has not.
     private @Nullable String failure;
@@ -31,57 +33,46 @@ final class ErasingNode {
     ErasingNode(AdminClient admin, TenantId tenant) throws CommandException, InterruptedException {
         this.admin = admin;
         query = "?tenant=" + tenant;
-        plan = admin.get(PATH + "/plan" + query);
+        plan = admin.get(PATH + "/plan" + query, Plan.class);
     }
 
     String name() {
-        return String.valueOf(plan.get("node"));
+        return plan.node();
     }
 
     boolean has(Place place) {
-        return places().containsKey(place.label());
+        return plan.places().containsKey(place.label());
     }
 
-    /// Maps each place of the node to what it has of the tenant, or to null.
-    Map<?, ?> places() {
-        return plan.get("places") instanceof Map<?, ?> places ? places : Map.of();
-    }
-
-    /// The name of the node's storage, as its senders know it.
-    Optional<String> storage() {
-        return Optional.ofNullable(plan.get("storage")).map(String::valueOf);
-    }
-
-    /// A list of the plan: `senders`, `endpoints`, `outputs`, `turned_off` or `cut_off`.
-    List<?> listed(String field) {
-        return plan.get(field) instanceof List<?> items ? items : List.of();
+    Plan plan() {
+        return plan;
     }
 
     /// @param id the same for all nodes
     /// @param ingestNodes as the admin port takes them
     void order(String id, String ingestNodes, boolean isHeld) throws CommandException, InterruptedException {
-        String watch = "&watch=" + Objects.requireNonNullElse(plan.get("watch"), "");
-        state = admin.postBriefly(PATH + query + "&order=" + id + watch + "&hold=" + isHeld, ingestNodes);
+        String watch = "&watch=" + Objects.requireNonNullElse(plan.watch(), "");
+        state = admin.postBriefly(PATH + query + "&order=" + id + watch + "&hold=" + isHeld, ingestNodes, State.class);
     }
 
     /// When the node got its last order for the tenant; empty if it has had none.
     Optional<Instant> ordered() {
-        return Optional.ofNullable(state.get("ordered")).map(time -> Instant.parse(time.toString()));
+        return Optional.ofNullable(state.ordered()).map(Instant::parse);
     }
 
     boolean hasOrderOf(ErasingNode other) {
-        return Objects.equals(state.get("order"), other.state.get("order"));
+        return Objects.equals(state.order(), other.state.order());
     }
 
     /// The node's last batch before the erasure; empty before its order.
     Optional<String> cut() {
-        return Optional.ofNullable(state.get("cut")).map(String::valueOf);
+        return Optional.ofNullable(state.cut());
     }
 
     /// Reads the state again. A failure is noted, because the node may be restarting.
     void look() throws InterruptedException {
         try {
-            state = admin.get(PATH + "/state" + query);
+            state = admin.get(PATH + "/state" + query, State.class);
             failure = null;
         } catch (CommandException e) {
             failure = e.getMessage();
@@ -91,7 +82,7 @@ final class ErasingNode {
     /// Renews or ends the tenant's pause. If the call fails, the pause ends by itself. Thread-safe.
     void hold(boolean isHeld) throws InterruptedException {
         try {
-            admin.postBriefly(PATH + "/hold" + query + "&hold=" + isHeld, "");
+            admin.postBriefly(PATH + "/hold" + query + "&hold=" + isHeld, "", State.class);
         } catch (CommandException e) {
             LOG.fine(() -> "the pause on " + name() + " has not changed: " + e.getMessage());
         }
@@ -102,38 +93,29 @@ final class ErasingNode {
     }
 
     boolean isFinished() {
-        return Boolean.TRUE.equals(state.get("finished"));
+        return state.finished();
     }
 
     /// Whether the node has finished, or is left with buckets that it has turned off.
     boolean hasDoneItsPart() {
-        return isFinished() || (!turnedOff().isEmpty() && unfinished().isEmpty());
-    }
-
-    private List<?> turnedOff() {
-        return state.get("turned_off") instanceof List<?> buckets ? buckets : List.of();
+        return isFinished() || (!state.turnedOff().isEmpty() && state.unfinished().isEmpty());
     }
 
     boolean isErasing(Place place) {
-        return unfinished().containsKey(place.label());
-    }
-
-    private Map<?, ?> unfinished() {
-        return state.get("unfinished") instanceof Map<?, ?> places ? places : Map.of();
+        return state.unfinished().containsKey(place.label());
     }
 
     /// The state in words, one line for each place that is not done.
     List<String> report() {
         List<String> lines = new ArrayList<>();
-        if (state.get("done") instanceof List<?> done && !done.isEmpty()) {
-            lines.add("erased: " + done.stream().map(String::valueOf).collect(Collectors.joining(", "))
-                    + " (ordered " + state.get("ordered") + ")");
+        if (!state.done().isEmpty()) {
+            lines.add("erased: " + String.join(", ", state.done()) + " (ordered " + state.ordered() + ")");
         }
-        unfinished().forEach((place, wait) -> lines.add("NOT FINISHED: " + place + ": " + wait));
-        turnedOff().forEach(why -> lines.add("NOT ERASED: " + why));
+        state.unfinished().forEach((place, wait) -> lines.add("NOT FINISHED: " + place + ": " + wait));
+        state.turnedOff().forEach(why -> lines.add("NOT ERASED: " + why));
         if (failure != null && !isFinished()) {
             lines.add("NOT FINISHED: " + failure);
-        } else if (state.get("ordered") == null) {
+        } else if (state.ordered() == null) {
             lines.add("NOT ERASED: the node has had no order for this tenant");
         }
         return lines;

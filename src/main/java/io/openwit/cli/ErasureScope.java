@@ -1,5 +1,7 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.erase.Neighbours;
 import io.openwit.base.erase.Place;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// The nodes that `erase` reaches, and the nodes and endpoints that may have rows of the tenant but are not reached.
 final class ErasureScope implements AutoCloseable {
@@ -54,9 +55,9 @@ final class ErasureScope implements AutoCloseable {
             add(new ErasingNode(admin, tenant));
         }
         for (AdminClient admin : given) {
-            for (Map<?, ?> member : ClusterCommand.members(admin.get(ClusterCommand.PATH))) {
-                String name = String.valueOf(member.get("node"));
-                boolean hasData = !List.of(MemberRole.CONTROL.label()).equals(member.get("roles"));
+            for (ClusterPage.Shown member : admin.get(ClusterCommand.PATH, ClusterPage.Members.class).members()) {
+                String name = member.node();
+                boolean hasData = !List.of(MemberRole.CONTROL.label()).equals(member.roles());
                 if (hasData && !reached.containsKey(name) && !missing.containsKey(name) && !without.contains(name)) {
                     reach(name, member, admin.url());
                 }
@@ -78,27 +79,27 @@ final class ErasureScope implements AutoCloseable {
     }
 
     private void add(ErasingNode node) {
-        if (!node.places().isEmpty()) {
+        if (!node.plan().places().isEmpty()) {
             reached.putIfAbsent(node.name(), node);
         }
     }
 
     /// @param listing the admin address of the node that knows the member
-    private void reach(String name, Map<?, ?> member, URI listing) throws InterruptedException {
-        Object door = member.get("doors") instanceof Map<?, ?> doors ? doors.get("admin") : null;
-        if (!Boolean.TRUE.equals(member.get("alive")) || door == null) {
-            missing.put(name, "it is " + member.get("state"));
+    private void reach(String name, ClusterPage.Shown member, URI listing) throws InterruptedException {
+        String door = member.doors().get("admin");
+        if (!member.alive() || door == null) {
+            missing.put(name, "it is " + member.state());
             return;
         }
         // The token must not go to whatever listens on that port of this machine.
-        if (HostPort.isLoopback(HostPort.parse(door.toString()).host())
+        if (HostPort.isLoopback(HostPort.parse(door).host())
                 && !HostPort.isLoopback(Objects.requireNonNull(Hosts.of(listing)))) {
             missing.put(name, "its admin port listens only on its own machine" + HINT);
             return;
         }
         try {
             ErasingNode node = new ErasingNode(open(listing.getScheme() + "://" + door), tenant);
-            if (node.name().equals(name)) {
+            if (name.equals(node.name())) {
                 add(node);
             } else {
                 missing.put(name, "the node at its admin address " + door + " is " + node.name() + HINT);
@@ -109,25 +110,22 @@ final class ErasureScope implements AutoCloseable {
     }
 
     private void noteNeighbours(ErasingNode node) {
-        for (Object sender : node.listed("senders")) {
-            if (!reached.containsKey(String.valueOf(sender))) {
-                missing.putIfAbsent(String.valueOf(sender), "it has sent rows to " + node.name() + HINT);
+        for (String sender : node.plan().senders()) {
+            if (!reached.containsKey(sender)) {
+                missing.putIfAbsent(sender, "it has sent rows to " + node.name() + HINT);
             }
         }
-        for (Object other : node.listed("cut_off")) {
-            missing.putIfAbsent(String.valueOf(other), node.name() + " runs with --isolated");
-        }
-        for (Object listed : node.listed("endpoints")) {
-            if (listed instanceof Map<?, ?> endpoint && !isReached(endpoint.get("storage"))) {
-                Object problem = endpoint.get("problem");
-                missing.putIfAbsent(String.valueOf(endpoint.get("address")), "it stores rows of " + node.name()
-                        + (problem == null ? HINT : "; " + problem));
+        node.plan().cutOff().forEach(other -> missing.putIfAbsent(other, node.name() + " runs with --isolated"));
+        for (Neighbours.Endpoint endpoint : node.plan().endpoints()) {
+            if (endpoint.storage().filter(this::isReached).isEmpty()) {
+                missing.putIfAbsent(endpoint.address(), "it stores rows of " + node.name()
+                        + endpoint.problem().map(problem -> "; " + problem).orElse(HINT));
             }
         }
     }
 
-    private boolean isReached(@Nullable Object storage) {
-        return reached.values().stream().flatMap(node -> node.storage().stream()).anyMatch(own -> own.equals(storage));
+    private boolean isReached(String storage) {
+        return reached.values().stream().anyMatch(node -> storage.equals(node.plan().storage()));
     }
 
     /// Nodes without gossip do not know their gateways, and gateways do not name their ingest nodes.

@@ -1,18 +1,17 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.ImportPages.State;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.client.Polling;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /// The commands for the Iceberg tables of `lake.warehouse`.
@@ -33,48 +32,51 @@ final class LakeCommand extends CommandGroup {
     static final class Import extends AdminCommand {
 
         private static final String PATH = "/api/lake/import";
-        private static final long LOOK_MILLIS = 250;
+        private static final Polling POLLING = new Polling(Duration.ofMillis(250), 0);
         /// Looks between two lines about the progress.
         private static final int LOOKS_PER_LINE = 40;
 
+        /// Whether the last page has named a failure.
+        private boolean isWaiting;
+
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            Map<String, @Nullable Object> page = admin.post(PATH, "");
-            try (ProgressBar bar = ProgressBar.open(
-                    spec.commandLine(), new SystemClocks(), "importing", Unit.BYTES)) {
-                String shownFailure = "";
-                for (int looks = 0; Boolean.TRUE.equals(page.get("running")); looks++) {
-                    if (page.get("failure") instanceof String failure && shownFailure.isEmpty()) {
-                        say("the import waits, and tries again: " + failure);
-                    }
-                    shownFailure = Objects.toString(page.get("failure"), "");
-                    if (bar.isShown()) {
-                        bar.showLeft(number(page, "bytes_left"));
-                    } else if (looks % LOOKS_PER_LINE == 0) {
-                        say("importing: files moved: " + number(page, "files")
-                                + ", left: " + number(page, "files_left"));
-                    }
-                    TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-                    page = admin.get(PATH + "/state");
-                }
+            State page = admin.post(PATH, "", State.class);
+            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "importing", Unit.BYTES)) {
+                page = POLLING.until(
+                        page, () -> admin.get(PATH + "/state", State.class), (seen, looks) -> isOver(seen, looks, bar));
             }
             return report(page);
         }
 
-        private int report(Map<String, @Nullable Object> page) throws CommandException {
-            if (!Boolean.TRUE.equals(page.get("finished"))) {
+        private boolean isOver(State page, int looks, ProgressBar bar) {
+            if (!page.running()) {
+                return true;
+            }
+            if (page.failure() != null && !isWaiting) {
+                say("the import waits, and tries again: " + page.failure());
+            }
+            isWaiting = page.failure() != null;
+            if (bar.isShown()) {
+                bar.showLeft(page.bytesLeft());
+            } else if (looks % LOOKS_PER_LINE == 0) {
+                say("importing: files moved: " + page.files() + ", left: " + page.filesLeft());
+            }
+            return false;
+        }
+
+        private int report(State page) throws CommandException {
+            if (!page.finished()) {
                 throw CommandException.failed("the node was restarted, which ends an import: run this command again");
             }
             say(String.format(Locale.ROOT, "moved into the lake: files: %,d, bytes: %,d, new rows: %,d",
-                    number(page, "files"), number(page, "bytes"), number(page, "rows")));
+                    page.files(), page.bytes(), page.rows()));
             List<String> faults = new ArrayList<>();
-            if (page.get("refused") instanceof List<?> reasons) {
-                reasons.forEach(reason -> faults.add("stays on the disk: " + reason));
-            }
-            if (page.get("damaged") instanceof String finding) {
+            page.refused().forEach(reason -> faults.add("stays on the disk: " + reason));
+            if (page.damaged() instanceof String finding) {
                 faults.add("damaged: " + finding);
             }
-            if (page.get("failure") instanceof String failure) {
+            if (page.failure() instanceof String failure) {
                 faults.add("the import is not complete: " + failure);
             }
             faults.forEach(spec.commandLine().getErr()::println);
@@ -83,15 +85,6 @@ final class LakeCommand extends CommandGroup {
             }
             say("this node has no more files to import; other engines see the rows after the next commit");
             return ExitCode.DONE;
-        }
-
-        private static long number(Map<String, @Nullable Object> page, String name) {
-            return page.get(name) instanceof Number number ? number.longValue() : 0;
-        }
-
-        private void say(String line) {
-            spec.commandLine().getOut().println(line);
-            spec.commandLine().getOut().flush();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.admin.console.tail.TailPage;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -10,7 +11,6 @@ import io.openwit.cli.terminal.StandardStream;
 import io.openwit.cli.terminal.TailFormat;
 import java.net.URLEncoder;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -54,12 +54,12 @@ final class TailCommand extends AdminCommand {
         String path = "/api/tail?every=true&whole=" + (format == TailFormat.JSON) + parameter("tenant", tenant)
                 + parameter("signal", signal == null ? null : signal.label()) + parameter("service", service)
                 + parameter("grep", grep);
-        Map<String, @Nullable Object> page = admin.get(path + "&limit=0");
+        TailPage.Rows page = admin.get(path + "&limit=0", TailPage.Rows.class);
         while (!System.out.checkError() && !StandardStream.OUTPUT.isClosed()) {
-            if (!Boolean.TRUE.equals(page.get("more"))) {
+            if (!page.more()) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             }
-            page = await(admin, path + "&limit=" + ROWS_PER_CALL + "&after=" + page.get("cursor"));
+            page = await(admin, path + "&limit=" + ROWS_PER_CALL + "&after=" + page.cursor());
             print(page);
         }
         return ExitCode.DONE;
@@ -72,11 +72,11 @@ final class TailCommand extends AdminCommand {
     /// Repeats the call until the node answers it.
     ///
     /// @return empty if the pipe is closed meanwhile
-    private Map<String, @Nullable Object> await(AdminClient admin, String path) throws InterruptedException {
+    private TailPage.Rows await(AdminClient admin, String path) throws InterruptedException {
         String failure = "";
         while (!StandardStream.OUTPUT.isClosed()) {
             try {
-                Map<String, @Nullable Object> page = admin.get(path);
+                TailPage.Rows page = admin.get(path, TailPage.Rows.class);
                 if (!failure.isEmpty()) {
                     tell("the node answers again");
                 }
@@ -89,20 +89,18 @@ final class TailCommand extends AdminCommand {
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
             }
         }
-        return Map.of();
+        return new TailPage.Rows("", 0, false, false, List.of());
     }
 
-    private void print(Map<String, @Nullable Object> page) {
-        long skipped = page.get("skipped_rows") instanceof Number rows ? rows.longValue() : 0;
-        if (Boolean.TRUE.equals(page.get("skipped_uncounted"))) {
+    private void print(TailPage.Rows page) {
+        long skipped = page.skippedRows();
+        if (page.skippedUncounted()) {
             tell(skipped == 0 ? "rows may have been skipped" : "skipped at least " + NormalizeCommand.rows(skipped));
         } else if (skipped > 0) {
             tell("skipped " + NormalizeCommand.rows(skipped));
         }
         StringBuilder lines = new StringBuilder();
-        for (Object row : page.get("rows") instanceof List<?> rows ? rows : List.of()) {
-            lines.append(format.line((Map<?, ?>) row)).append('\n');
-        }
+        page.rows().forEach(row -> lines.append(format.line(row)).append('\n'));
         System.out.writeBytes(lines.toString().getBytes(UTF_8));
     }
 

@@ -1,10 +1,7 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi;
-import io.openwit.admin.AdminConfig;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.ConsolePage;
 import io.openwit.admin.NodeStatus;
 import io.openwit.admin.api.ArchiveSizes;
 import io.openwit.admin.api.BatchPages;
@@ -13,73 +10,111 @@ import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.ImportPages;
 import io.openwit.admin.api.KafkaPages;
 import io.openwit.admin.api.KeptLetters;
+import io.openwit.admin.api.LetterPages;
 import io.openwit.admin.api.LetterPrinter;
 import io.openwit.admin.api.RefusedBatches;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.api.RepairPage;
 import io.openwit.admin.api.SchemaPage;
 import io.openwit.admin.api.SqlAnswers;
+import io.openwit.admin.console.flow.FlowPage;
+import io.openwit.admin.console.flow.FlowParts;
+import io.openwit.admin.console.flow.FlowWatch;
+import io.openwit.admin.console.flow.HistoryPage;
+import io.openwit.admin.console.flow.NodesPage;
+import io.openwit.admin.console.flow.TenantsPage;
 import io.openwit.admin.console.rejects.RejectPages;
 import io.openwit.admin.console.tail.TailPage;
-import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorage;
 import io.openwit.config.AdminSettings;
-import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.door.http.HttpSettings;
+import io.openwit.follower.Following;
 import io.openwit.follower.metastore.BatchFinder;
-import io.openwit.gateway.access.Tokens;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.limits.Quota;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
 import io.openwit.storage.publish.LakeWatch;
 import io.openwit.wal.ingest.IngestSettings;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Connects the admin port to the components of this process.
+/// Connects the admin port to the components of this process, and samples the flow of rows through them.
 ///
-/// The gateway and Kafka start after the port has opened, so their pages can be added at any time. All other pages are
-/// added before [#showPages].
+/// [#open] comes first. The gateway and Kafka are shown after [#endStart], and all other components before it.
 final class AdminComponent {
     private final Wiring wiring;
-    private final ErasureComponent erasure;
+    private final NodeId self;
+    private final Instant started;
     private final List<KeptLetters> letters = new ArrayList<>();
-    private Optional<AdminApi.Batches> batches = Optional.empty();
-    private Optional<StorageComponent> storage = Optional.empty();
-    private volatile Optional<Supplier<String>> operators = Optional.empty();
     private Optional<AdminServer> server = Optional.empty();
-    private volatile Optional<AdminApi.Schemas> schemas = Optional.empty();
-    private final Map<AdminPath, ConsolePage> console = new ConcurrentHashMap<>();
     private Optional<RejectPages> rejects = Optional.empty();
-    private volatile Optional<KafkaDoor> kafka = Optional.empty();
+    private Optional<IngestComponent> ingest = Optional.empty();
+    private volatile Optional<Gateway> gateway = Optional.empty();
+    private boolean hasStorage;
 
-    AdminComponent(Wiring wiring, ErasureComponent erasure) {
+    AdminComponent(Wiring wiring) {
         this.wiring = wiring;
-        this.erasure = erasure;
+        self = wiring.get(NodeSettings.NODE_ID_KEY);
+        started = Instant.EPOCH.plusNanos(wiring.clocks().wallNanos());
     }
 
-    void show(StorageComponent own) {
-        storage = Optional.of(own);
-        show(AdminPath.LAKE_IMPORT, _ -> new ImportPages(own.node().lakeImport(), wiring.telemetry()).order());
-        show(AdminPath.LAKE_IMPORT_STATE, _ -> new ImportPages(own.node().lakeImport(), wiring.telemetry()).state());
+    /// Opens the port. Until [#endStart] it serves only metrics and health.
+    void open(Credentials credentials, ClusterComponent cluster) throws CommandException {
+        AdminServer opening = new AdminServer(
+                wiring.config(), credentials.ofAdminPort(), () -> status(cluster), wiring.telemetry(),
+                wiring.virtualThreads());
+        server = Optional.of(opening);
+        String host = wiring.get(AdminSettings.ADMIN_BIND);
+        wiring.doors().open("admin", AdminSettings.ADMIN_PORT, host, wiring.get(AdminSettings.ADMIN_PORT), () -> {
+            opening.start();
+            return opening.port();
+        });
     }
 
-    void show(IngestComponent ingest) {
-        batches = Optional.of(new BatchPages(new BatchFinder(ingest.metadata().database())));
+    AdminServer routes() {
+        return server.orElseThrow();
+    }
+
+    void show(StorageNode storage, ClusterComponent cluster) {
+        hasStorage = true;
+        OtherStorage others = new OtherStorage(self, cluster.members(), storage::otherEndpoints);
+        routes().add(
+                AdminPath.QUERY, new SqlAnswers(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
+        new ImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
+    }
+
+    void show(StorageNode storage, Lake lake) {
+        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
+        routes().add(AdminPath.LAKE_REPAIR, question -> {
+            // The event comes first, because a repair that fails halfway has had an effect too.
+            wiring.telemetry().audit().repairOrdered(question.client());
+            // This node may not have noticed the restore yet.
+            storage.lakeWatch().ifPresent(LakeWatch::round);
+            return RepairPage.of(repair.run());
+        });
+    }
+
+    void show(IngestComponent own) {
+        ingest = Optional.of(own);
+        BatchFinder finder = new BatchFinder(own.metadata().database());
+        new BatchPages(finder::find, finder::search).addTo(routes());
         LetterPrinter printer = new LetterPrinter();
-        ingest.letters().forEach(kind -> letters.add(new RefusedBatches(kind, printer)));
-        show(AdminPath.TAIL, new TailPage(ingest.node().wal(), ingest.node().fingerprintKey(), wiring.clocks(),
+        own.letters().forEach(kind -> letters.add(new RefusedBatches(kind, printer)));
+        routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }
 
@@ -87,51 +122,59 @@ final class AdminComponent {
         letters.addAll(refused.letters());
     }
 
-    void show(GatewayComponent gateway) {
-        schemas = Optional.of(new SchemaPage(gateway.gateway().schemas()));
-        RejectPages pages = rejects.orElseThrow();
-        pages.follow(gateway.gateway().dryRun(), gateway::config);
-        show(AdminPath.RULES, pages.rules());
-        show(AdminPath.TRY_RULES, pages.trial());
+    void show(GatewayComponent own) {
+        gateway = Optional.of(own.gateway());
+        routes().add(AdminPath.SCHEMAS, new SchemaPage(own.gateway().schemas()::of));
+        rejects.orElseThrow().follow(own.gateway().dryRun(), own::config, routes());
     }
 
     void show(KafkaDoor door) {
-        kafka = Optional.of(door);
+        routes().add(AdminPath.KAFKA, new KafkaPages(wiring.config(), door::status));
     }
 
-    /// May be called at any time.
-    void show(AdminPath path, ConsolePage page) {
-        console.put(path, page);
-    }
-
-    /// Opens the port. Until [#showPages] it serves only metrics and health.
-    ///
-    /// @param clients empty without authentication
-    void open(Credentials credentials, Optional<Tokens> clients, ClusterComponent cluster) throws CommandException {
-        operators = credentials.ofOperators();
-        AdminConfig config = AdminConfig.of(
-                wiring.get(AdminSettings.ADMIN_BIND),
-                wiring.get(AdminSettings.ADMIN_PORT),
-                wiring.get(ProcessSettings.PROMETHEUS))
-                .with(credentials.ofScrapers(), wiring.tls().door(AdminSettings.ADMIN_TLS))
-                .withHosts(hosts());
-        AdminServer opening = AdminServer.ofStartingNode(
-                config, api(credentials, clients, cluster), wiring.telemetry(), wiring.virtualThreads());
-        server = Optional.of(opening);
-        wiring.doors().open("admin", AdminSettings.ADMIN_PORT, config.bind(), config.port(), () -> {
-            opening.start();
-            return opening.port();
-        });
-    }
-
-    void showPages(Credentials credentials, Optional<Tokens> clients, ClusterComponent cluster) {
-        if (!letters.isEmpty()) {
-            RejectPages pages = new RejectPages(letters, wiring.config(), wiring.clocks());
-            rejects = Optional.of(pages);
-            show(AdminPath.LETTER_GROUPS, pages.groups());
-            show(AdminPath.LETTER_EXAMPLE, pages.example());
+    /// @param postgres empty if this node uses none
+    /// @return the thread that takes the samples
+    Loops.Group watchFlow(
+            ClusterComponent cluster, Optional<MetadataComponent> postgres, Supplier<Map<TenantId, Quota>> quotas) {
+        FlowParts parts = new FlowParts(
+                wiring.role().hasGateway(),
+                ingest.map(own -> own.node().wal()),
+                ingest.map(own -> own.followers().collect(Following::parts)).orElse(List.of()),
+                hasStorage,
+                quotas,
+                tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));
+        FlowWatch watch = new FlowWatch(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
+        boolean hasHttpTls = wiring.tls().door(HttpSettings.HTTP_TLS).isPresent();
+        routes().add(AdminPath.FLOW, new FlowPage(watch, wiring.config(), started, hasHttpTls, () -> status(cluster)));
+        routes().add(AdminPath.FLOW_HISTORY, new HistoryPage(watch));
+        routes().add(AdminPath.FLOW_NODES, new NodesPage(otherNodes(postgres), wiring.clocks()));
+        if (parts.hasGateway()) {
+            routes().add(AdminPath.TENANTS, new TenantsPage(watch));
         }
-        server.orElseThrow().serve(api(credentials, clients, cluster));
+        Loops.Group thread = wiring.threads();
+        thread.start("flow-watch", watch.job());
+        return thread;
+    }
+
+    /// An embedded Postgres has no other nodes.
+    private NodesPage.Source otherNodes(Optional<MetadataComponent> postgres) {
+        return postgres.isEmpty() || wiring.get(PostgresSettings.POSTGRES).isEmpty()
+                ? List::of
+                : () -> postgres.get().backlogs().except(self);
+    }
+
+    /// Serves all paths from here on.
+    void endStart(ClusterComponent cluster) {
+        if (!letters.isEmpty()) {
+            new LetterPages(List.copyOf(letters)).addTo(routes());
+            rejects = Optional.of(new RejectPages(letters, wiring.config(), wiring.clocks()));
+            rejects.get().addTo(routes());
+        }
+        new ClusterPage(
+                self, cluster::view, cluster::isOutOfReach, cluster.drain(), cluster.store(), cluster::wakeControl,
+                wiring.telemetry().audit()).addTo(routes());
+        routes().add(AdminPath.ARCHIVE, new ArchiveSizes(self, wiring.directory().path(), cluster.archives()));
+        routes().endStart();
     }
 
     /// A second call does nothing.
@@ -139,63 +182,16 @@ final class AdminComponent {
         server.ifPresent(AdminServer::close);
     }
 
-    private AdminApi api(Credentials credentials, Optional<Tokens> clients, ClusterComponent cluster) {
-        return new AdminApi(
-                () -> status(cluster),
-                (certificateName, header) -> credentials.viewer(clients, operators, certificateName, header),
-                batches,
-                storage.map(own -> queries(own.node(), cluster)),
-                List.copyOf(letters),
-                () -> kafka.flatMap(KafkaDoor::status).map(status -> KafkaPages.of(wiring.config(), status)),
-                () -> schemas,
-                page(cluster),
-                erasure.pages(),
-                path -> Optional.ofNullable(console.get(path)));
-    }
-
-    void show(StorageNode own, Lake lake) {
-        LakeRepair repair = new LakeRepair(lake, own.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
-        show(AdminPath.LAKE_REPAIR, _ -> {
-            // This node may not have noticed the restore yet.
-            own.lakeWatch().ifPresent(LakeWatch::round);
-            return RepairPage.of(repair.run());
-        });
-    }
-
-    private SqlAnswers queries(StorageNode own, ClusterComponent cluster) {
-        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
-        OtherStorage others = new OtherStorage(self, cluster.members(), own::otherEndpoints);
-        return new SqlAnswers(own.sql(), own.hasLake() ? Optional::empty : others::warning);
-    }
-
-    private ClusterPage page(ClusterComponent cluster) {
-        NodeId self = wiring.get(NodeSettings.NODE_ID_KEY);
-        ArchiveReader own = new ArchiveReader(new FileDisk(), wiring.directory().resolve("archive"));
-        return new ClusterPage(
-                self, cluster::view, cluster::isOutOfReach, cluster.drain(), cluster.store(), cluster::wakeControl,
-                new ArchiveSizes(self, own, wiring.directory().path(), cluster.archives()));
-    }
-
-    private Set<String> hosts() {
-        Set<String> hosts = new HashSet<>(wiring.get(AdminSettings.ADMIN_ALLOWED_HOSTS));
-        hosts.add(wiring.get(AdminSettings.ADMIN_BIND));
-        hosts.add(wiring.get(NodeSettings.NODE_ID_KEY).value());
-        return hosts;
-    }
-
-    boolean hasStorage() {
-        return storage.isPresent();
-    }
-
-    NodeStatus status(ClusterComponent cluster) {
+    private NodeStatus status(ClusterComponent cluster) {
         MemberState state = cluster.state().state();
         return new NodeStatus(
                 state == MemberState.READY,
                 state.label(),
                 cluster.drain().explain(),
-                wiring.get(NodeSettings.NODE_ID_KEY).value(),
+                self.value(),
                 wiring.role().label(),
                 wiring.doors().addresses(),
-                wiring.get(IngestSettings.WAL_SYNC));
+                wiring.get(IngestSettings.WAL_SYNC),
+                NodeStatus.standing(wiring.telemetry().alarms()));
     }
 }

@@ -1,6 +1,5 @@
 package io.openwit.node;
 
-import io.openwit.admin.AdminApi;
 import io.openwit.admin.api.RefusedInput;
 import io.openwit.admin.erase.ErasurePages;
 import io.openwit.admin.erase.InputLetterEraser;
@@ -12,6 +11,7 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.Erasures;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
@@ -28,18 +28,18 @@ import java.util.Optional;
 
 /// The erasure of tenants on this node. The other components add their places before [#start].
 final class ErasureComponent {
-    private static final String LOOP = "erase";
-
     /// A stop does not wait long, because the next start repeats the work.
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
 
     private final Wiring wiring;
     private final Erasures erasures;
+    private final Loops.Group thread;
     private Optional<StorageNode> storage = Optional.empty();
     private final List<HandoffConfig> endpoints = new ArrayList<>();
 
     ErasureComponent(Wiring wiring) throws IOException {
         this.wiring = wiring;
+        thread = wiring.threads();
         erasures = new Erasures(
                 new FileDisk(), wiring.directory().resolve("erasures"), wiring.clocks(), wiring.telemetry());
     }
@@ -74,10 +74,10 @@ final class ErasureComponent {
 
     /// Resumes the unfinished erasures.
     void start() {
-        wiring.loops().start(LOOP, erasures);
+        thread.start("erase", erasures);
     }
 
-    AdminApi.Erasing pages() {
+    ErasurePages pages() {
         Config whole = wiring.config().beforeIsolation();
         List<String> outputs = whole.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
         List<String> cutOff = new ArrayList<>();
@@ -91,6 +91,6 @@ final class ErasureComponent {
     }
 
     void stop() {
-        wiring.loops().stop(LOOP, STOP_LIMIT);
+        thread.stop(STOP_LIMIT);
     }
 }

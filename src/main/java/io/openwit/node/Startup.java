@@ -40,7 +40,6 @@ final class Startup {
     private final AdminComponent admin;
     private final ErasureComponent erasure;
     private final BucketsComponent buckets;
-    private final FlowComponent flow;
     private final ObjectsComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
     private LongSupplier followerLag = () -> 0;
@@ -55,20 +54,13 @@ final class Startup {
         this.memory = memory;
         this.goodbyes = goodbyes;
         this.stops = stops;
-        credentials = new Credentials(
-                wiring.config(),
-                wiring.directory().path(),
-                wiring.clocks(),
-                wiring.random(),
-                wiring.telemetry(),
-                wiring.loops());
+        credentials = new Credentials(wiring);
         clients = credentials.ofClients();
         quotas = credentials.quotas();
         gateways = credentials.ofGateways();
         erasure = new ErasureComponent(wiring);
         buckets = new BucketsComponent(wiring, erasure.erasures());
-        admin = new AdminComponent(wiring, erasure);
-        flow = new FlowComponent(wiring, quotas);
+        admin = new AdminComponent(wiring);
         objects = new ObjectsComponent(wiring);
         stops.add("objects", objects::stop);
     }
@@ -118,7 +110,7 @@ final class Startup {
         Optional<StorageComponent> storage = Optional.empty();
         if (FlightEndpoints.isStorageInside(wiring.config())) {
             Optional<String> ownToken = credentials.drawOwn();
-            storage = Optional.of(startStorage(ownToken));
+            storage = Optional.of(startStorage(cluster, ownToken));
             if (ownToken.isPresent()) {
                 credentials.writeOwn(ownToken.get());
             }
@@ -126,7 +118,7 @@ final class Startup {
         IngestComponent ingest = startIngest(cluster, metadata, storage);
         RefusedInput refused = openRefusedInput();
         showAdminPages(cluster);
-        stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
+        stops.add("refused input", refused::stop);
         // This door closes after the gateway, so the other members have time to learn of the stop.
         openBulkDoor(ingest);
         GatewayComponent gateway =
@@ -149,7 +141,7 @@ final class Startup {
         followDrain(cluster, Optional.empty());
         RefusedInput refused = openRefusedInput();
         showAdminPages(cluster);
-        stops.add("refused input", () -> refused.stop(wiring.stopTimeout()));
+        stops.add("refused input", refused::stop);
         GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, refused);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
         openClientDoors(cluster, gateway, refused);
@@ -173,7 +165,7 @@ final class Startup {
             var _ = beginMetadata();
         }
         ClusterComponent cluster = joinCluster();
-        startStorage(Optional.empty()).openSql();
+        startStorage(cluster, Optional.empty()).openSql();
         cluster.refuseSecondNode();
         followDrain(cluster, Optional.empty());
         showAdminPages(cluster);
@@ -226,13 +218,14 @@ final class Startup {
     }
 
     /// @param ownToken operators restore batches to the storage of this process with it
-    private StorageComponent startStorage(Optional<String> ownToken) throws CommandException, IOException {
+    private StorageComponent startStorage(ClusterComponent cluster, Optional<String> ownToken)
+            throws CommandException, IOException {
         Optional<LakeComponent> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
         StorageComponent storage = StorageComponent.start(
                 wiring, memory, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
         stops.add("storage", storage::stop);
         lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store(), erasure)::run));
-        admin.show(storage);
+        admin.show(storage.node(), cluster);
         lake.ifPresent(its -> admin.show(storage.node(), its.lake()));
         return storage;
     }
@@ -257,7 +250,6 @@ final class Startup {
         metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest.followers()::lagBytes;
         admin.show(ingest);
-        flow.show(ingest);
         cluster.state().countWaiting(ingest.node()::waiting);
         cluster.state().countUse(ingest.node()::usedShare);
         cluster.drain().onChange(ingest.node()::drain);
@@ -274,7 +266,7 @@ final class Startup {
 
     private RefusedInput openRefusedInput() throws IOException {
         RefusedInput refused = new RefusedInput(
-                wiring.config(), wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.loops());
+                wiring.config(), wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.threads());
         admin.show(refused);
         erasure.add(refused);
         return refused;
@@ -283,7 +275,7 @@ final class Startup {
     /// The admin port opens before the start waits for anything, so that it shows the metrics and the alarms meanwhile.
     private void openAdmin(ClusterComponent cluster) throws CommandException {
         stops.add("admin address", admin::close);
-        admin.open(credentials, clients, cluster);
+        admin.open(credentials, cluster);
     }
 
     /// The other pages come before the gateway, which may wait for its ingest nodes. The port closes after the gateway,
@@ -292,9 +284,9 @@ final class Startup {
         buckets.endRestore();
         erasure.start();
         stops.add("erasures", erasure::stop);
-        flow.start(admin, cluster, postgres);
-        stops.add("flow", flow::stop);
-        admin.showPages(credentials, clients, cluster);
+        stops.add("flow", admin.watchFlow(cluster, postgres, quotas)::stop);
+        erasure.pages().addTo(admin.routes());
+        admin.endStart(cluster);
         stops.add("admin pages", admin::close);
     }
 
@@ -304,7 +296,6 @@ final class Startup {
         stops.add("gateway", gateway::stop);
         refused.redriveThrough(gateway.gateway());
         admin.show(gateway);
-        flow.show(gateway);
         cluster.state().countWaiting(gateway.gateway()::waiting);
         cluster.state().countUse(gateway.gateway()::usedShare);
         cluster.state().onReadiness(gateway::ready);

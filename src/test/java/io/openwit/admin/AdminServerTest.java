@@ -7,23 +7,46 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.AdminApi.BatchPage;
-import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.admin.QueryRefusedException.Kind;
+import io.openwit.admin.api.BatchPages;
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.api.KafkaPages;
+import io.openwit.admin.api.KeptLetters;
+import io.openwit.admin.api.LetterContent;
+import io.openwit.admin.api.LetterGroups;
+import io.openwit.admin.api.LetterPages;
+import io.openwit.admin.api.SchemaPage;
+import io.openwit.admin.api.SqlAnswers;
 import io.openwit.admin.erase.ErasurePages;
 import io.openwit.admin.erase.Neighbours;
 import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.erase.Erasures;
+import io.openwit.base.keys.Config;
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cluster.Drain;
+import io.openwit.cluster.OwnMember;
+import io.openwit.cluster.OwnState;
+import io.openwit.config.ConfigReader;
+import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.door.kafka.KafkaStatus;
+import io.openwit.door.kafka.Partition;
+import io.openwit.door.kafka.PartitionStatus;
+import io.openwit.follower.metastore.BatchInfo;
+import io.openwit.follower.metastore.BatchSearch;
+import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.simulation.SimulatedDisk;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -33,26 +56,32 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class AdminServerTest {
     private static final BatchId BATCH = BatchId.parse("n1-5e0f93aa-3-8192");
+    private static final TenantId ACME = new TenantId("acme");
+    private static final List<RowSink.Column> COLUMNS = List.of(new RowSink.Column("c", "VARCHAR"));
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -74,90 +103,119 @@ class AdminServerTest {
     private AdminServer server;
     private Erasures erasures;
     private volatile boolean ready = true;
-    private final List<AdminApi.Letters> letters = new ArrayList<>();
-    private volatile Optional<AdminApi.KafkaPage> kafka = Optional.empty();
-    private volatile Optional<AdminApi.Schemas> schemas = Optional.empty();
-    private final Set<String> drained = new TreeSet<>();
-    private AdminApi.Queries queries = (sql, viewer, format, out, warnings) -> out.append(format.name())
-            .append(' ')
-            .append(viewer.tenant().map(TenantId::value).orElse("all"))
-            .append(' ')
-            .append(sql);
+    private final List<KeptLetters> letters = new ArrayList<>();
+    private volatile Optional<KafkaStatus> kafka = Optional.empty();
+    private volatile BatchSearch searched;
+    private Config config;
+    private Drain drain;
+    private SqlQuery queries = (sql, visible, rows) -> {
+        rows.columns(COLUMNS);
+        String seen = visible.equals(Visible.only(ACME)) ? "acme" : visible.equals(Visible.ALL) ? "all" : "others";
+        rows.row(List.of(seen + " " + sql));
+    };
 
     @BeforeEach
-    void start() throws IOException {
+    void start(@TempDir Path directory) throws Exception {
+        List<String> sets = List.of("node.id=n1", "admin.port=0", KafkaSettings.KAFKA_BROKERS.name() + "=127.0.0.1:1");
+        config = ConfigReader.read(Optional.empty(), sets, Optional.empty(), _ -> null, _ -> List.of());
+        drain = new Drain(BATCH.node(), directory.resolve("drain"), Duration.ZERO, new SystemClocks());
         erasures = new Erasures(new SimulatedDisk(1), Path.of("/simulated"), new SystemClocks(), telemetry);
-        server = server(Optional.of(new Known()));
+        server = server(Optional.empty());
     }
 
-    /// Has a single batch, of the tenant acme.
-    private static class Known implements AdminApi.Batches {
-        @Override
-        public Optional<BatchPage> find(BatchId id) throws IOException {
-            return id.equals(BATCH)
-                    ? Optional.of(new BatchPage(new TenantId("acme"), Map.of("state", "STORED")))
-                    : Optional.empty();
-        }
-
-        @Override
-        public List<Map<String, Object>> search(Map<String, String> wanted) {
-            if (wanted.containsKey("color")) {
-                throw new IllegalArgumentException("batches have no color");
-            }
-            return List.of(Map.of("asked", new TreeMap<>(wanted).toString()));
-        }
+    /// There is a single batch, of the tenant acme.
+    private static Optional<BatchInfo> find(BatchId id) {
+        Instant at = Instant.ofEpochMilli(1_500);
+        Optional<BatchInfo.Failure> failure = Optional.of(new BatchInfo.Failure("send", "no", at));
+        return Optional.of(new BatchInfo(
+                id, ACME, Signal.LOGS, 1, 2, 3, 4, 5, 6, 7, Optional.of(-1L), Optional.empty(),
+                List.of(new SourceRange("t", 8, 9, 10)), at, BatchInfo.State.STORED,
+                Map.of(BatchInfo.State.STORED, at, BatchInfo.State.WAL_WRITTEN, at), Optional.empty(), Optional.empty(),
+                List.of(new BatchInfo.AtOutput("out", BatchInfo.OutputState.FAILED, failure))))
+                .filter(_ -> id.equals(BATCH));
     }
 
-    private AdminServer server(Optional<AdminApi.Batches> batches) throws IOException {
-        AdminServer made = new AdminServer(AdminConfig.of("127.0.0.1", 0, true), api(batches), telemetry, threads);
+    private List<BatchSearch.Found> search(BatchSearch wanted) {
+        searched = wanted;
+        return List.of();
+    }
+
+    private AdminServer starting(Optional<Supplier<String>> metricsToken) throws IOException {
+        AdminGuard.Viewers viewers = (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
+            case "Bearer acme" -> Optional.of(new Viewer(Optional.of(ACME)));
+            case "Bearer other" -> Optional.of(new Viewer(Optional.of(new TenantId("other"))));
+            case "Bearer root" -> Optional.of(Viewer.EVERYTHING);
+            default -> Optional.empty();
+        };
+        AdminServer made = new AdminServer(
+                config,
+                new AdminGuard(config, Optional.empty(), metricsToken, viewers, telemetry.audit()),
+                () -> new NodeStatus(
+                        ready, "ready", Optional.empty(), "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true,
+                        NodeStatus.standing(telemetry.alarms())),
+                telemetry,
+                threads);
         made.start();
         return made;
     }
 
-    private AdminApi api(Optional<AdminApi.Batches> batches) {
-        return new AdminApi(
-                () -> new NodeStatus(
-                        ready, "ready", Optional.empty(), "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true),
-                (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
-                    case "Bearer acme" -> Optional.of(new Viewer(Optional.of(new TenantId("acme"))));
-                    case "Bearer other" -> Optional.of(new Viewer(Optional.of(new TenantId("other"))));
-                    case "Bearer root" -> Optional.of(Viewer.EVERYTHING);
-                    default -> Optional.empty();
-                },
-                batches,
-                Optional.of((sql, viewer, format, out, warnings) -> queries.query(sql, viewer, format, out, warnings)),
-                letters,
-                () -> kafka,
-                () -> schemas,
-                new PlayedCluster(drained),
-                new ErasurePages(
-                        new NodeId("n1"), erasures, new Neighbours(Optional.empty(), List.of(), List.of(), List.of())),
-                _ -> Optional.empty());
+    private AdminServer server(Optional<Supplier<String>> metricsToken) throws IOException {
+        AdminServer made = starting(metricsToken);
+        made.add(AdminPath.QUERY, question -> new SqlAnswers(queries, Optional::empty).answer(question));
+        made.add(AdminPath.KAFKA, new KafkaPages(config, () -> kafka));
+        new BatchPages(AdminServerTest::find, this::search).addTo(made);
+        if (!letters.isEmpty()) {
+            new LetterPages(letters).addTo(made);
+        }
+        OwnState state = new OwnState(drain);
+        state.becomeReady();
+        OwnMember own = new OwnMember(config, state, Map::of, new SystemClocks());
+        new ClusterPage(BATCH.node(), own::alone, _ -> false, drain, Optional.empty(), () -> {}, telemetry.audit())
+                .addTo(made);
+        new ErasurePages(BATCH.node(), erasures, new Neighbours(Optional.empty(), List.of(), List.of(), List.of()))
+                .addTo(made);
+        made.endStart();
+        return made;
     }
 
-    /// Has a single node, `n1`.
-    private record PlayedCluster(Set<String> drained) implements AdminApi.Cluster {
-        @Override
-        public Map<String, Object> archive(String node) {
-            return Map.of("days", 1, "bytes", 2);
-        }
+    @Test
+    void noRouteIsAskedDuringTheStartOrWithAnOversizedBody() throws Exception {
+        server.close();
+        server = starting(Optional.empty());
+        List<AdminPath> paths = Stream.of(AdminPath.values()).filter(path -> path.path().startsWith("/api")).toList();
+        paths.forEach(path -> server.add(path, _ -> new Named("asked")));
 
-        @Override
-        public Map<String, Object> page() {
-            return Map.of("drained", List.copyOf(drained));
+        for (AdminPath path : paths) {
+            assertThat(statusOf(path, 0)).as(path.path()).isEqualTo(503);
         }
+        server.endStart();
+        for (AdminPath path : paths) {
+            assertThat(statusOf(path, 0)).as(path.path()).isEqualTo(200);
+            assertThat(statusOf(path, AdminHandler.MAX_BODY_BYTES + 1)).as(path.path()).isEqualTo(413);
+        }
+    }
 
-        @Override
-        public void drain(String node, boolean wanted) {
-            if (!node.isBlank() && !node.equals("n1")) {
-                throw new IllegalArgumentException("no node " + node);
-            }
-            if (wanted) {
-                drained.add("n1");
-            } else {
-                drained.remove("n1");
-            }
+    /// Uses a new connection, because the server may close one whose body it has refused.
+    private int statusOf(AdminPath path, int bodyBytes) throws Exception {
+        HttpRequest request = request(path.path() + "?bare", "root")
+                .method(path.definition().method(), BodyPublishers.ofByteArray(new byte[bodyBytes]))
+                .build();
+        try (HttpClient once = HttpClient.newHttpClient()) {
+            return once.send(request, BodyHandlers.discarding()).statusCode();
         }
+    }
+
+    /// The page has records of other packages in it, whose names must not change it.
+    @Test
+    void aBatchHasItsFieldsInTheirOrder() throws Exception {
+        assertThat(get("/api/batches/" + BATCH, "root").body()).isEqualToIgnoringWhitespace("""
+                {"batch_id":"n1-5e0f93aa-3-8192","tenant":"acme","signal":"logs","rows":1,"duplicates":2,
+                "source_bytes":3,"state":"STORED",
+                "times":{"WAL_WRITTEN":"1970-01-01T00:00:01Z","STORED":"1970-01-01T00:00:01Z"},"archived_at":null,
+                "node":"n1","segment":4,"offset":5,"position":6,"end_position":7,
+                "min_time":"1969-12-31T23:59:59.999999999Z","max_time":null,
+                "sources":[{"topic":"t","partition":8,"first":9,"last":10}],"outputs":{"out":{"state":"FAILED",
+                "failure":{"stage":"send","message":"no","at":"1970-01-01T00:00:01Z"}}}}""");
     }
 
     /// The lists are independent of [AdminPath] on purpose: a path that they lack must be closed to tenants.
@@ -197,7 +255,7 @@ class AdminServerTest {
                 .build();
 
         assertThat(http.send(ofPage, BodyHandlers.ofString()).statusCode()).isEqualTo(403);
-        assertThat(drained).isEmpty();
+        assertThat(drain.drains()).isFalse();
     }
 
     @Test
@@ -227,10 +285,10 @@ class AdminServerTest {
         assertThat(get("/api/cluster").statusCode()).isEqualTo(401);
         assertThat(get("/api/cluster", "acme").statusCode()).isEqualTo(200);
         assertThat(post("/api/cluster/drain", "n1", "acme").statusCode()).isEqualTo(403);
-        assertThat(drained).isEmpty();
+        assertThat(drain.drains()).isFalse();
 
-        assertThat(post("/api/cluster/drain", "", "root").body()).contains("\"n1\"");
-        assertThat(post("/api/cluster/undrain", "n1", "root").body()).doesNotContain("\"n1\"");
+        assertThat(post("/api/cluster/drain", "", "root").body()).contains("\"state\" : \"drain");
+        assertThat(post("/api/cluster/undrain", "n1", "root").body()).contains("\"state\" : \"ready");
         assertThat(post("/api/cluster/drain", "n2", "root").statusCode()).isEqualTo(400);
         assertThat(get("/api/cluster/drain", "root").statusCode()).isEqualTo(405);
 
@@ -250,10 +308,7 @@ class AdminServerTest {
     @Test
     void metricsCanAskForATokenAndHealthNeverDoes() throws Exception {
         server.close();
-        AdminConfig config =
-                AdminConfig.of("127.0.0.1", 0, true).with(Optional.of(() -> "scraper"), Optional.empty());
-        server = new AdminServer(config, api(Optional.empty()), telemetry, threads);
-        server.start();
+        server = server(Optional.of(() -> "scraper"));
 
         assertThat(get("/metrics").statusCode()).isEqualTo(401);
         assertThat(get("/metrics", "acme").statusCode()).isEqualTo(401);
@@ -271,9 +326,7 @@ class AdminServerTest {
         telemetry.alarms().raise(Alarm.WAL_ROWS_LOST, "lost (batches: 2" + Alarms.rowsByTenant("shop 9") + "); replay");
         assertThat(get("/health/ready").body()).contains("shop 9");
         server.close();
-        AdminConfig config = AdminConfig.of("127.0.0.1", 0, true).with(Optional.of(() -> "scraper"), Optional.empty());
-        server = new AdminServer(config, api(Optional.empty()), telemetry, threads);
-        server.start();
+        server = server(Optional.of(() -> "scraper"));
 
         assertThat(get("/health/ready").body()).contains("lost (batches: 2); replay");
         assertThat(get("/health/ready", "acme").body()).doesNotContain("shop");
@@ -287,7 +340,7 @@ class AdminServerTest {
     void theClientKeepsThePathOfItsUrl(String path) throws Exception {
         try (AdminClient client =
                 new AdminClient("127.0.0.1:" + server.port() + path, Optional.empty(), Optional.empty())) {
-            assertThat(client.get("/live")).containsEntry("live", true);
+            assertThat(client.get("/live", Map.class).get("live")).isEqualTo(true);
         }
     }
 
@@ -346,10 +399,14 @@ class AdminServerTest {
     @Test
     void aTenantSearchesAmongItsOwnBatches() throws Exception {
         assertThat(get("/api/batches?state=FAILED").statusCode()).isEqualTo(401);
-        assertThat(get("/api/batches?state=FAILED&tenant=acme", "root").body()).contains("{state=FAILED, tenant=acme}");
-        assertThat(get("/api/batches?tenant=acme", "other").body()).contains("{tenant=other}");
+        assertThat(get("/api/batches?state=FAILED&tenant=acme", "root").statusCode()).isEqualTo(200);
+        assertThat(searched.state()).contains(BatchInfo.State.FAILED);
+        assertThat(searched.tenant()).contains(ACME);
+        assertThat(get("/api/batches?tenant=acme", "other").statusCode()).isEqualTo(200);
+        assertThat(searched.tenant()).contains(new TenantId("other"));
+        assertThat(get("/api/batches?tenant", "root").statusCode()).isEqualTo(400);
         assertThat(get("/api/batches?color=red", "root").statusCode()).isEqualTo(400);
-        assertThat(get("/api/batches?color=red", "root").body()).contains("batches have no color");
+        assertThat(get("/api/batches?color=red", "root").body()).contains("not by [color]");
     }
 
     @Test
@@ -366,13 +423,9 @@ class AdminServerTest {
 
     @Test
     void metadataThatCannotBeReachedIsSaidSo() throws Exception {
-        server.close();
-        server = server(Optional.of(new Known() {
-            @Override
-            public Optional<BatchPage> find(BatchId id) throws IOException {
-                throw new IOException("Postgres is away");
-            }
-        }));
+        new BatchPages(_ -> {
+            throw new IOException("Postgres is away");
+        }, this::search).addTo(server);
 
         HttpResponse<String> answer = get("/api/batches/" + BATCH, "root");
 
@@ -381,37 +434,42 @@ class AdminServerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"json,application/json", "csv,text/csv", "table,text/plain"})
-    void aQueryIsAnsweredInTheFormatAskedForAndForItsTenant(String format, String contentType) throws Exception {
+    @CsvSource({"json,application/json,^\\[", "csv,text/csv,^c\\s+acme", "table,text/plain,[-─]{3}"})
+    void aQueryIsAnsweredInTheFormatAskedForAndForItsTenant(String format, String contentType, String look)
+            throws Exception {
         HttpResponse<String> answer = query(format, "select 'ü'", "acme");
 
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.headers().firstValue("Content-Type").orElseThrow()).startsWith(contentType);
-        assertThat(answer.body()).isEqualTo(format.toUpperCase(Locale.ROOT) + " acme select 'ü'");
-        assertThat(query(format, "x", "root").body()).contains(" all ");
+        assertThat(answer.body()).containsPattern(look).contains("acme select 'ü'");
+        assertThat(query(format, "x", "root").body()).contains("all x");
         assertThat(query("xml", "x", "root").statusCode()).isEqualTo(400);
     }
 
     @ParameterizedTest
     @CsvSource({"INVALID,400", "FORBIDDEN,403", "TOO_LARGE,413", "BUSY,503", "FAILED,500"})
-    void aRefusedQueryHasItsStatusAlsoAfterSomeRows(Kind kind, int status) throws Exception {
-        queries = (sql, viewer, format, out, warnings) -> {
-            out.append("[{");
-            throw new QueryRefusedException(kind, "not today", new IOException());
+    void aRefusedQueryHasItsStatusAlsoAfterSomeRows(QueryFailedException.Reason kind, int status) throws Exception {
+        queries = (_, _, rows) -> {
+            rows.warning("no matter");
+            rows.columns(COLUMNS);
+            rows.row(List.of("x".repeat(AdminReply.HELD_BYTES / 2)));
+            throw new QueryFailedException(kind, "not today", new IOException());
         };
 
         HttpResponse<String> answer = query("json", "x", "root");
 
         assertThat(answer.statusCode()).isEqualTo(status);
         assertThat(JSON.readTree(answer.body()).get("error").asText()).isEqualTo("not today");
+        assertThat(answer.headers().firstValue("X-OpenWit-Warning")).isEmpty();
     }
 
     @Test
     void aWarningAboutAnAnswerIsAHeaderOfOneLine() throws Exception {
         assertThat(query("json", "x", "root").headers().firstValue("X-OpenWit-Warning")).isEmpty();
-        queries = (sql, viewer, format, out, warnings) -> {
-            warnings.accept("all values of größe\r\nare numbers");
-            out.append("x".repeat(2 * HeldOutput.HELD_BYTES));
+        queries = (_, _, rows) -> {
+            rows.warning("all values of größe\r\nare numbers");
+            rows.columns(COLUMNS);
+            rows.row(List.of("x".repeat(2 * AdminReply.HELD_BYTES)));
         };
 
         HttpResponse<String> answer = query("json", "x", "root");
@@ -421,11 +479,12 @@ class AdminServerTest {
 
     @Test
     void anAnswerThatBreaksOffDoesNotLookComplete() {
-        queries = (sql, viewer, format, out, warnings) -> {
+        queries = (_, _, rows) -> {
+            rows.columns(COLUMNS);
             for (int i = 0; i < 10; i++) {
-                out.append("x".repeat(HeldOutput.HELD_BYTES));
+                rows.row(List.of("x".repeat(AdminReply.HELD_BYTES)));
             }
-            throw new QueryRefusedException(Kind.FAILED, "broken", new IOException());
+            throw new QueryFailedException(QueryFailedException.Reason.FAILED, "broken", new IOException());
         };
 
         assertThatThrownBy(() -> query("json", "x", "root")).isInstanceOf(IOException.class);
@@ -433,7 +492,7 @@ class AdminServerTest {
 
     @Test
     void aMistakeOfOursIsA500AndTheNextRequestIsServed() throws Exception {
-        queries = (sql, viewer, format, out, warnings) -> {
+        queries = (_, _, rows) -> {
             throw new IllegalStateException("ours");
         };
 
@@ -452,12 +511,22 @@ class AdminServerTest {
         assertThat(query("json", "x".repeat((1 << 20) + 1), "root").statusCode()).isEqualTo(413);
     }
 
+    private record Named(String id) {}
+
     /// Dead letters of one kind, with their tenants by name.
-    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements AdminApi.Letters {
+    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements KeptLetters {
         @Override
-        public List<Map<String, Object>> newest(Viewer viewer, int limit) {
+        public void count(Viewer viewer, LetterGroups groups) {}
+
+        @Override
+        public Optional<LetterContent> content(String id, Viewer viewer) {
+            return Optional.empty();
+        }
+
+        @Override
+        public List<Record> newest(Viewer viewer, int limit) {
             return letters.keySet().stream().filter(id -> has(id, viewer)).limit(limit)
-                    .map(id -> Map.<String, Object>of("id", id)).toList();
+                    .<Record>map(Named::new).toList();
         }
 
         @Override
@@ -543,10 +612,12 @@ class AdminServerTest {
     @Test
     void aTenantSeesItsOwnPartitionsAlone() throws Exception {
         assertThat(get("/api/sources/kafka", "root").statusCode()).isEqualTo(404);
-        kafka = Optional.of(new AdminApi.KafkaPage(Map.of("client", "librdkafka 2.0.2"), List.of(
-                new BatchPage(new TenantId("acme"), Map.of("topic", "of-acme")),
-                new BatchPage(new TenantId("other"), Map.of("topic", "of-other")),
-                new BatchPage(null, Map.of("topic", "of-many")))));
+        kafka = Optional.of(new KafkaStatus("librdkafka 2.0.2", null, Stream.of("acme", "other", "many")
+                .map(name -> new PartitionStatus(
+                        new Partition("of-" + name, 0), "*",
+                        Optional.of(new TenantId(name)).filter(_ -> !name.equals("many")), -1, -1, OptionalLong.empty(),
+                        Optional.empty()))
+                .toList()));
 
         assertThat(get("/api/sources/kafka").statusCode()).isEqualTo(401);
         assertThat(get("/api/sources/kafka", "root").body()).contains("librdkafka 2.0.2", "of-acme", "of-other",
@@ -559,11 +630,13 @@ class AdminServerTest {
     @Test
     void aTenantSeesTheAttributesOfItsOwnRows() throws Exception {
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "root").statusCode()).isEqualTo(404);
-        schemas = Optional.of((tenant, signal) -> Map.of("keys", List.of(Map.of("key", "of-" + tenant))));
+        server.add(AdminPath.SCHEMAS, new SchemaPage((tenant, _) -> new SeenSchemas.Schema(
+                List.of(new SeenSchemas.Key("of-" + tenant, "int", Map.of("int", 2L), 0)), true)));
 
         assertThat(get("/api/schemas?tenant=acme&signal=logs").statusCode()).isEqualTo(401);
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "root").body().replaceAll("\\s", ""))
-                .isEqualTo("{\"tenant\":\"acme\",\"signal\":\"logs\",\"keys\":[{\"key\":\"of-acme\"}]}");
+                .isEqualTo("{\"tenant\":\"acme\",\"signal\":\"logs\",\"complete\":true,\"keys\":[{\"key\":\"of-acme\","
+                        + "\"type\":\"int\",\"types\":{\"int\":2},\"conflicts\":0}]}");
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "other").body()).contains("of-other");
         assertThat(get("/api/schemas?signal=traces", "root").body()).contains("of-default", "traces");
         assertThat(get("/api/schemas?tenant=acme", "root").statusCode()).isEqualTo(400);

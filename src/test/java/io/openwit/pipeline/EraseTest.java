@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.openwit.admin.erase.ErasurePages;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.cli.client.AdminClient;
@@ -298,13 +299,14 @@ class EraseTest {
                 new AdminClient(ingest.url("admin", "").toString(), Optional.empty(), Optional.empty())) {
             slowOrder.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
             await().atMost(LIMIT).until(() -> {
-                admin.post("/api/erase/hold?tenant=acme&hold=false", "");
+                admin.post("/api/erase/hold?tenant=acme&hold=false", "", ErasurePages.State.class);
                 return Otlp.post(nodes.getFirst(), "logs", Otlp.logs("later", 5, 3), TENANT, "acme")
                         .statusCode() == 200;
             });
             await().atMost(LIMIT).until(() -> Sql.of(storage).linesByService().containsKey("later"));
             // The command renews the pause while it waits for the slow node.
-            await().atMost(LIMIT).until(() -> admin.get("/api/erase/state?tenant=acme").get("paused").equals(true));
+            await().atMost(LIMIT)
+                    .until(() -> admin.get("/api/erase/state?tenant=acme", ErasurePages.State.class).paused());
         } finally {
             mayAnswer.complete("");
         }

@@ -5,7 +5,6 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
@@ -36,13 +35,10 @@ public final class AuditFile implements Stepper {
 
     private static final Set<PosixFilePermission> READERS = PosixFilePermissions.fromString("rw-r-----");
 
-    private static final long INTERVAL_NANOS = 200_000_000L;
-
     private final Path file;
     private final Path old;
     private final Telemetry telemetry;
     private final long maxBytes;
-    private final Wakeup wakeup = new Wakeup();
 
     /// Lines that could not be written yet.
     private final List<String> unwritten = new ArrayList<>();
@@ -74,12 +70,11 @@ public final class AuditFile implements Stepper {
             append();
             unwritten.clear();
             telemetry.alarms().clear(Alarm.AUDIT_FILE);
-            return false;
         } catch (IOException e) {
             telemetry.alarms().raise(Alarm.AUDIT_FILE,
                     file + " cannot be written: " + e + "; events wait, and are then dropped");
-            return false;
         }
+        return false; // the loop sleeps, so that a flood of events needs few writes
     }
 
     private void rotate() throws IOException {
@@ -120,11 +115,5 @@ public final class AuditFile implements Stepper {
                 throw e;
             }
         }
-    }
-
-    /// Waits for the next interval, so that a flood of events needs few writes.
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(Math.min(maxNanos, INTERVAL_NANOS));
     }
 }

@@ -1,10 +1,14 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi;
-import io.openwit.admin.AdminApi.BatchPage;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.Question;
+import io.openwit.admin.RouteException;
+import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.follower.metastore.BatchInfo;
 import io.openwit.follower.metastore.BatchSearch;
 import java.io.IOException;
@@ -13,21 +17,20 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Finds and searches batches in Postgres, for the admin port. Thread-safe.
-public final class BatchPages implements AdminApi.Batches {
-    private static final long NANOS = 1_000_000_000L;
+public final class BatchPages {
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.nnnnnnnnn'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -39,29 +42,58 @@ public final class BatchPages implements AdminApi.Batches {
 
     private static final int MAX_FOUND = 1_000;
 
-    private final BatchFinder finder;
+    private final Lookup<BatchId, Optional<BatchInfo>> one;
+    private final Lookup<BatchSearch, List<BatchSearch.Found>> many;
 
     /// Allows one search at a time, because searches share a few connections with the metastore's follower.
     private final Semaphore searching = new Semaphore(1);
 
-    public BatchPages(BatchFinder finder) {
-        this.finder = finder;
+    /// A method of [io.openwit.follower.metastore.BatchFinder].
+    @FunctionalInterface
+    public interface Lookup<Q, A> {
+        A of(Q wanted) throws IOException;
     }
 
-    @Override
-    public Optional<BatchPage> find(BatchId id) throws IOException {
-        return finder.find(id).map(BatchPages::page);
+    private record Listing(List<Listed> batches) {}
+
+    private record Listed(
+            String batchId, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival,
+            BatchInfo.State state) {}
+
+    private record Page(
+            BatchId batchId, TenantId tenant, Signal signal, int rows, int duplicates, long sourceBytes,
+            BatchInfo.State state, Map<BatchInfo.State, Instant> times, @Nullable Instant archivedAt, NodeId node,
+            long segment, long offset, long position, long endPosition, @Nullable String minTime,
+            @Nullable String maxTime, List<SourceRange> sources, Optional<BatchInfo.Failure> failure,
+            Optional<Map<String, AtOutput>> outputs) {}
+
+    private record AtOutput(BatchInfo.OutputState state, Optional<BatchInfo.Failure> failure) {}
+
+    public BatchPages(Lookup<BatchId, Optional<BatchInfo>> one, Lookup<BatchSearch, List<BatchSearch.Found>> many) {
+        this.one = one;
+        this.many = many;
     }
 
-    @Override
-    public List<Map<String, @Nullable Object>> search(Map<String, String> wanted) throws IOException {
-        Set<String> unknown = new TreeSet<>(wanted.keySet());
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.BATCH, this::find);
+        routes.add(AdminPath.BATCHES, this::search);
+    }
+
+    private Page find(Question question) throws IOException, RouteException {
+        BatchId id = BatchId.parse(question.id());
+        return page(one.of(id)
+                .filter(batch -> question.viewer().maySee(batch.tenant()))
+                .orElseThrow(() -> RouteException.unknown("batch " + id + " is not known (yet)")));
+    }
+
+    private Listing search(Question wanted) throws IOException {
+        Set<String> unknown = new TreeSet<>(wanted.parameters().keySet());
         unknown.removeAll(SEARCHED);
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException("batches can be searched by " + SEARCHED + ", not by " + unknown);
         }
         BatchSearch search = new BatchSearch(
-                value(wanted, "tenant", TenantId::new),
+                wanted.viewer().tenant().or(() -> value(wanted, "tenant", TenantId::new)),
                 value(wanted, "from", Instant::parse),
                 value(wanted, "to", Instant::parse),
                 value(wanted, "state", BatchInfo.State::valueOf),
@@ -70,30 +102,17 @@ public final class BatchPages implements AdminApi.Batches {
             throw new IOException("another search is running; try again when it has finished");
         }
         try {
-            return shown(finder.search(search));
+            return new Listing(many.of(search).stream()
+                    .map(batch -> new Listed(batch.id(), batch.tenant(), batch.signal(), batch.rows(),
+                            batch.duplicates(), batch.arrival(), batch.state()))
+                    .toList());
         } finally {
             searching.release();
         }
     }
 
-    private static List<Map<String, @Nullable Object>> shown(List<BatchSearch.Found> found) {
-        List<Map<String, @Nullable Object>> shown = new ArrayList<>();
-        for (BatchSearch.Found batch : found) {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("batch_id", batch.id());
-            fields.put("tenant", batch.tenant().value());
-            fields.put("signal", batch.signal().label());
-            fields.put("rows", batch.rows());
-            fields.put("duplicates", batch.duplicates());
-            fields.put("arrival", batch.arrival().toString());
-            fields.put("state", batch.state().name());
-            shown.add(fields);
-        }
-        return shown;
-    }
-
-    private static <T> Optional<T> value(Map<String, String> wanted, String name, Function<String, T> parser) {
-        String text = wanted.get(name);
+    private static <T> Optional<T> value(Question wanted, String name, Function<String, T> parser) {
+        String text = wanted.given(name).orElse(null);
         try {
             return Optional.ofNullable(text).map(parser);
         } catch (IllegalArgumentException | DateTimeException e) {
@@ -103,67 +122,30 @@ public final class BatchPages implements AdminApi.Batches {
         }
     }
 
-    private static BatchPage page(BatchInfo batch) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("batch_id", batch.id().toString());
-        fields.put("tenant", batch.tenant().value());
-        fields.put("signal", batch.signal().label());
-        fields.put("rows", batch.rows());
-        fields.put("duplicates", batch.duplicates());
-        fields.put("source_bytes", batch.sourceBytes());
-        fields.put("state", batch.state().name());
-        Map<String, @Nullable Object> times = new LinkedHashMap<>();
-        for (BatchInfo.State state : BatchInfo.State.values()) {
-            Instant at = batch.times().get(state);
-            if (at != null) {
-                times.put(state.name(), seconds(at));
-            }
-        }
-        fields.put("times", times);
-        fields.put("archived_at", batch.archivedAt().map(BatchPages::seconds).orElse(null));
-        fields.put("node", batch.id().node().value());
-        fields.put("segment", batch.segment());
-        fields.put("offset", batch.segmentOffset());
-        fields.put("position", batch.position());
-        fields.put("end_position", batch.endPosition());
-        fields.put("min_time", batch.minTimeNanos().map(BatchPages::time).orElse(null));
-        fields.put("max_time", batch.maxTimeNanos().map(BatchPages::time).orElse(null));
-        List<Map<String, Object>> sources = batch.sources().stream()
-                .map(source -> Map.<String, Object>of(
-                        "topic", source.topic(),
-                        "partition", source.partition(),
-                        "first", source.first(),
-                        "last", source.last()))
-                .toList();
-        fields.put("sources", sources);
-        batch.failure().ifPresent(failure -> fields.put("failure", shown(failure)));
-        Map<String, @Nullable Object> outputs = new LinkedHashMap<>();
-        for (BatchInfo.AtOutput output : batch.outputs()) {
-            Map<String, @Nullable Object> shown = new LinkedHashMap<>();
-            shown.put("state", output.state().name());
-            output.failure().ifPresent(failure -> shown.put("failure", shown(failure)));
-            outputs.put(output.output(), shown);
-        }
-        if (!outputs.isEmpty()) {
-            fields.put("outputs", outputs);
-        }
-        return new BatchPage(batch.tenant(), fields);
+    private static Page page(BatchInfo batch) {
+        Map<BatchInfo.State, Instant> times = new TreeMap<>(batch.times());
+        times.replaceAll((_, at) -> seconds(at));
+        Map<String, AtOutput> outputs = new LinkedHashMap<>();
+        batch.outputs().forEach(at -> outputs.put(at.output(), new AtOutput(at.state(), shown(at.failure()))));
+        return new Page(
+                batch.id(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(), batch.sourceBytes(),
+                batch.state(), times, batch.archivedAt().map(BatchPages::seconds).orElse(null), batch.id().node(),
+                batch.segment(), batch.segmentOffset(), batch.position(), batch.endPosition(),
+                batch.minTimeNanos().map(BatchPages::time).orElse(null),
+                batch.maxTimeNanos().map(BatchPages::time).orElse(null),
+                batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs));
     }
 
-    private static Map<String, @Nullable Object> shown(BatchInfo.Failure failure) {
-        Map<String, @Nullable Object> shown = new LinkedHashMap<>();
-        shown.put("stage", failure.stage());
-        shown.put("message", failure.message());
-        shown.put("at", seconds(failure.at()));
-        return shown;
+    private static Optional<BatchInfo.Failure> shown(Optional<BatchInfo.Failure> failure) {
+        return failure.map(its -> new BatchInfo.Failure(its.stage(), its.message(), seconds(its.at())));
     }
 
-    private static String seconds(Instant instant) {
-        return instant.truncatedTo(ChronoUnit.SECONDS).toString();
+    private static Instant seconds(Instant instant) {
+        return instant.truncatedTo(ChronoUnit.SECONDS);
     }
 
     /// Formats the time of a row with all its digits.
     private static String time(long nanos) {
-        return TIME.format(Instant.ofEpochSecond(Math.floorDiv(nanos, NANOS), Math.floorMod(nanos, NANOS)));
+        return TIME.format(Instant.ofEpochSecond(0, nanos));
     }
 }

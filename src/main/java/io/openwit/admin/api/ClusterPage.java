@@ -1,6 +1,8 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.Question;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
 import io.openwit.base.model.DrainOrder;
@@ -10,14 +12,13 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
+import io.openwit.base.telemetry.Audit;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.Routing;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,11 +43,23 @@ public record ClusterPage(
         Drain drain,
         Optional<ControlStore> store,
         Runnable wake,
-        ArchiveSizes archives)
-        implements
-            AdminApi.Cluster {
-    @Override
-    public Map<String, @Nullable Object> page() {
+        Audit audit) {
+    /// @param node the one that answers
+    public record Members(String node, @Nullable String leader, long term, List<Shown> members) {}
+
+    /// @param waitsFor only the draining node itself knows what it waits for
+    public record Shown(
+            String node, List<String> roles, String state, boolean alive, int usedPercent, int waiting,
+            double sharePercent, String heard, Map<String, String> doors, long epoch, String program,
+            Optional<List<String>> waitsFor) {}
+
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.CLUSTER, _ -> members());
+        routes.add(AdminPath.DRAIN, question -> drain(question, true));
+        routes.add(AdminPath.UNDRAIN, question -> drain(question, false));
+    }
+
+    private Members members() {
         ClusterView seen = view.get();
         RoutingPlan plan = Routing.plan(seen);
         Optional<String> leader = seen.alive().stream()
@@ -57,23 +70,8 @@ public record ClusterPage(
         Map<NodeId, Routing.Fitness> usable = Routing.fitness(seen, plan, Set.of());
         usable.keySet().removeIf(outOfReach);
         List<String> working = Routing.table(usable).map(RoutingTable::nodes).orElse(List.of());
-        List<Map<String, @Nullable Object>> members = new ArrayList<>();
-        for (Sighting sighting : seen.members()) {
-            boolean takesRows = working.contains(sighting.member().node().value());
-            Map<String, @Nullable Object> member =
-                    member(sighting, state(sighting, plan), takesRows ? 100.0 / working.size() : 0);
-            List<String> awaited = sighting.member().node().equals(node) ? drain.waitsFor() : List.of();
-            if (!awaited.isEmpty()) {
-                member.put("waits_for", awaited);
-            }
-            members.add(member);
-        }
-        Map<String, @Nullable Object> page = new LinkedHashMap<>();
-        page.put("node", node.value());
-        page.put("leader", leader.orElse(null));
-        page.put("term", plan.term());
-        page.put("members", members);
-        return page;
+        return new Members(node.value(), leader.orElse(null), plan.term(),
+                seen.members().stream().map(sighting -> shown(sighting, plan, working)).toList());
     }
 
     private static String state(Sighting sighting, RoutingPlan plan) {
@@ -93,27 +91,29 @@ public record ClusterPage(
         return plan.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private static Map<String, @Nullable Object> member(Sighting sighting, String state, double sharePercent) {
+    private Shown shown(Sighting sighting, RoutingPlan plan, List<String> working) {
         Member member = sighting.member();
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("node", member.node().value());
-        fields.put("roles", member.roles().stream().sorted().map(MemberRole::label).toList());
-        fields.put("state", state);
-        fields.put("alive", sighting.alive());
-        fields.put("used_percent", Member.IDLE - member.capacity());
-        fields.put("waiting", member.waiting());
-        fields.put("share_percent", Math.round(sharePercent * 10) / 10.0);
-        fields.put("heard", Instant.ofEpochSecond(0, sighting.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString());
-        fields.put("doors", new TreeMap<>(member.doors()));
-        fields.put("epoch", member.epoch());
-        fields.put("program", member.program());
-        return fields;
+        double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
+        List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();
+        return new Shown(
+                member.node().value(),
+                member.roles().stream().sorted().map(MemberRole::label).toList(),
+                state(sighting, plan),
+                sighting.alive(),
+                Member.IDLE - member.capacity(),
+                member.waiting(),
+                Math.round(sharePercent * 10) / 10.0,
+                Instant.ofEpochSecond(0, sighting.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
+                new TreeMap<>(member.doors()),
+                member.epoch(),
+                member.program(),
+                awaited.isEmpty() ? Optional.empty() : Optional.of(awaited));
     }
 
-    @Override
-    public void drain(String name, boolean wanted) throws IOException {
+    /// Empties a node, or lets it take work again. Does not wait until it is empty.
+    private Members drain(Question question, boolean wanted) throws IOException {
         ClusterView seen = view.get();
-        NodeId chosen = named(name);
+        NodeId chosen = named(question.body(), node);
         if (wanted || !isKnown(seen, chosen)) {
             check(seen, chosen);
         }
@@ -126,15 +126,12 @@ public record ClusterPage(
                     + ", of a control node or of an ingest node");
         }
         wake.run();
+        audit.drainOrdered(chosen.value(), wanted, question.client());
+        return members();
     }
 
-    @Override
-    public Map<String, @Nullable Object> archive(String name) throws IOException {
-        return archives.of(named(name));
-    }
-
-    private NodeId named(String name) {
-        return name.isBlank() ? node : new NodeId(name.strip());
+    static NodeId named(String name, NodeId asked) {
+        return name.isBlank() ? asked : new NodeId(name.strip());
     }
 
     /// A node that was drained and stopped is forgotten by the members, but not by Postgres.

@@ -2,18 +2,17 @@ package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.AdminGuard;
+import io.openwit.admin.Viewer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.rules.TlsRules;
 import io.openwit.config.rules.TokenRules;
@@ -38,7 +37,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the tokens at the doors of this node. Each tokens file is read once, and a loop watches it for changes.
@@ -48,23 +46,12 @@ public final class Credentials {
     public static final String OWN_TOKEN_FILE = "handoff.token";
 
     private final Config config;
-    private final Path directory;
-    private final Clocks clocks;
-    private final RandomGenerator random;
-    private final Telemetry telemetry;
-    private final Loops loops;
+    private final Wiring wiring;
     private final Map<Path, TokenFile> files = new HashMap<>();
 
-    /// @param directory the data directory of the node
-    /// @param random unpredictable
-    public Credentials(
-            Config config, Path directory, Clocks clocks, RandomGenerator random, Telemetry telemetry, Loops loops) {
-        this.config = config;
-        this.directory = directory;
-        this.clocks = clocks;
-        this.random = random;
-        this.telemetry = telemetry;
-        this.loops = loops;
+    public Credentials(Wiring wiring) {
+        this.wiring = wiring;
+        config = wiring.config();
     }
 
     /// The tokens of clients; empty if authentication is off, or if this role has no clients.
@@ -131,30 +118,31 @@ public final class Credentials {
             return Optional.empty();
         }
         byte[] secret = new byte[TOKEN_BYTES];
-        random.nextBytes(secret);
+        wiring.random().nextBytes(secret);
         return Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
     }
 
     /// Writes the token to the file that the operator names. Only the user of this process can read that file.
     public Path writeOwn(String token) throws IOException {
-        Path file = directory.resolve(OWN_TOKEN_FILE);
+        Path file = wiring.directory().resolve(OWN_TOKEN_FILE);
         Files.deleteIfExists(file);
         Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         return Files.writeString(file, token);
     }
 
-    /// The token that `/metrics` asks for; empty if it needs none.
+    /// Knows the tokens of clients, of operators and of `/metrics`.
     ///
-    /// @throws CommandException the file cannot be read or is empty
-    public Optional<Supplier<String>> ofScrapers() throws CommandException {
-        return token(ProcessSettings.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE);
-    }
-
-    /// The token of operators; empty if there is none.
-    ///
-    /// @throws CommandException the file cannot be read or is empty
-    public Optional<Supplier<String>> ofOperators() throws CommandException {
-        return token(AdminSettings.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
+    /// @throws CommandException a file cannot be read or is empty
+    public AdminGuard ofAdminPort() throws CommandException {
+        Optional<Tokens> clients = ofClients();
+        Optional<Supplier<String>> operators =
+                token(AdminSettings.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
+        return new AdminGuard(
+                config,
+                wiring.tls().door(AdminSettings.ADMIN_TLS),
+                token(ProcessSettings.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE),
+                (certificateName, header) -> viewer(clients, operators, certificateName, header),
+                wiring.telemetry().audit());
     }
 
     private Optional<Supplier<String>> token(ConfigKey<Optional<Path>> key, String loop, Alarm alarm)
@@ -174,22 +162,17 @@ public final class Credentials {
                         }
                         return text;
                     },
-                    clocks,
-                    telemetry);
-            loops.start(loop, token);
+                    wiring.clocks(),
+                    wiring.telemetry());
+            wiring.loops().start(loop, token);
             return Optional.of(token::current);
         } catch (MistakenFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
         }
     }
 
-    /// What a caller may see at the admin address.
-    ///
-    /// @param operators the token of [#ofOperators]
-    /// @param certificateName common name of the caller's certificate; empty if it has none
-    /// @param header returns the value of a header, or null if there is none
-    /// @return empty if a token or a certificate is needed
-    public Optional<Viewer> viewer(
+    /// See [AdminGuard.Viewers#find].
+    private Optional<Viewer> viewer(
             Optional<Tokens> clients,
             Optional<Supplier<String>> operators,
             Optional<String> certificateName,
@@ -220,9 +203,9 @@ public final class Credentials {
             return known;
         }
         try {
-            TokenFile opened = TokenFile.open(file, clocks, telemetry);
+            TokenFile opened = TokenFile.open(file, wiring.clocks(), wiring.telemetry());
             files.put(file, opened);
-            loops.start("tokens-" + files.size(), opened.watcher());
+            wiring.loops().start("tokens-" + files.size(), opened.watcher());
             return opened;
         } catch (MistakenFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);

@@ -1,13 +1,14 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.ConsolePage;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.RouteException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.Usage;
 import io.openwit.storage.publish.move.ImportProgress;
 import io.openwit.storage.publish.move.LakeImport;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -16,30 +17,31 @@ import org.jspecify.annotations.Nullable;
 /// @param importer empty if the storage has no lake
 public record ImportPages(Optional<LakeImport> importer, Telemetry telemetry) {
 
-    public Map<String, @Nullable Object> order() throws ConsolePage.UnknownException {
-        found().order();
-        return state();
+    /// How far the last import has come.
+    public record State(
+            boolean running, boolean finished, long files, long bytes, long rows, long filesLeft, long bytesLeft,
+            @Nullable String failure, List<String> refused, @Nullable String damaged) {}
+
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.LAKE_IMPORT_STATE, _ -> state());
+        routes.add(AdminPath.LAKE_IMPORT, question -> {
+            found().order();
+            telemetry.audit().importOrdered(question.client());
+            return state();
+        });
     }
 
-    public Map<String, @Nullable Object> state() throws ConsolePage.UnknownException {
+    private State state() throws RouteException {
         ImportProgress progress = found().progress();
         Usage.Held left = found().left();
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("running", progress.isRunning());
-        fields.put("finished", progress.hasEnded());
-        fields.put("files", progress.files());
-        fields.put("bytes", progress.bytes());
-        fields.put("rows", progress.rows());
-        fields.put("files_left", Math.max(0, left.files()));
-        fields.put("bytes_left", Math.max(0, left.bytes()));
-        fields.put("failure", progress.failure().orElse(null));
-        fields.put("refused", progress.refusals());
-        fields.put("damaged", telemetry.alarms().standing().get(Alarm.STORAGE_PARQUET_DAMAGED.label()));
-        return fields;
+        return new State(
+                progress.isRunning(), progress.hasEnded(), progress.files(), progress.bytes(), progress.rows(),
+                Math.max(0, left.files()), Math.max(0, left.bytes()), progress.failure().orElse(null),
+                progress.refusals(), telemetry.alarms().standing().get(Alarm.STORAGE_PARQUET_DAMAGED.label()));
     }
 
-    private LakeImport found() throws ConsolePage.UnknownException {
+    private LakeImport found() throws RouteException {
         return importer.orElseThrow(
-                () -> new ConsolePage.UnknownException("this node has no lake: set lake.warehouse and restart it"));
+                () -> RouteException.unknown("this node has no lake: set lake.warehouse and restart it"));
     }
 }

@@ -4,7 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.PageJson;
+import io.openwit.admin.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kept;
@@ -16,6 +17,7 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.limits.RequestBody;
@@ -27,9 +29,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -61,6 +63,11 @@ final class InputLetterService implements KeptLetters {
     /// Held while letters are sent again. Only one redrive runs at a time, because it reads whole files.
     private final Semaphore sending = new Semaphore(1);
 
+    private record Listed(
+            String id, Instant at, String source, @Nullable TenantId tenant, @Nullable Signal signal,
+            @Nullable Long rows, Optional<String> topic, Optional<Integer> partition, Optional<Long> offset,
+            String reason) {}
+
     InputLetterService(InputLetters letters, InputRedrive redrive) {
         this.letters = letters;
         this.redrive = redrive;
@@ -68,32 +75,22 @@ final class InputLetterService implements KeptLetters {
     }
 
     @Override
-    public List<Map<String, @Nullable Object>> newest(Viewer viewer, int limit) throws IOException {
+    public List<Record> newest(Viewer viewer, int limit) throws IOException {
         looking.acquireUninterruptibly();
         try {
-            return letters.newest(viewer::maySee, limit).stream().map(this::fields).toList();
+            return letters.newest(viewer::maySee, limit).stream().map(this::listed).toList();
         } finally {
             looking.release();
         }
     }
 
-    private Map<String, @Nullable Object> fields(Kept kept) {
+    private Record listed(Kept kept) {
         InputLetter letter = kept.letter();
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("id", letters.id(kept));
-        fields.put("at", letter.at().toString());
-        fields.put("source", letter.source());
-        fields.put("tenant", letter.tenant() == null ? null : letter.tenant().value());
-        fields.put("signal", letter.signal() == null ? null : letter.signal().label());
-        fields.put("rows", letter.rows() == 0 ? null : letter.rows());
-        SourceRange record = letter.record();
-        if (record != null) {
-            fields.put("topic", record.topic());
-            fields.put("partition", record.partition());
-            fields.put("offset", record.first());
-        }
-        fields.put("reason", letter.reason());
-        return fields;
+        Optional<SourceRange> record = Optional.ofNullable(letter.record());
+        return new Listed(
+                letters.id(kept), letter.at(), letter.source(), letter.tenant(), letter.signal(),
+                letter.rows() == 0 ? null : (long) letter.rows(), record.map(SourceRange::topic),
+                record.map(SourceRange::partition), record.map(SourceRange::first), letter.reason());
     }
 
     @Override
@@ -157,9 +154,7 @@ final class InputLetterService implements KeptLetters {
         InputLetter.Payload payload = kept.letter().payload();
         try (JsonGenerator json = JSON.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)) {
             json.writeStartObject();
-            for (Map.Entry<String, @Nullable Object> field : fields(kept).entrySet()) {
-                json.writeObjectField(field.getKey(), field.getValue());
-            }
+            PageJson.writeFields(json, listed(kept));
             if (payload.encoding() == null) {
                 writeBytes(json, "key", payload.key());
                 json.writeArrayFieldStart("headers");

@@ -1,44 +1,55 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi.BatchPage;
-import io.openwit.admin.AdminApi.KafkaPage;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.Question;
+import io.openwit.admin.RouteException;
 import io.openwit.base.keys.Config;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaStatus;
 import io.openwit.door.kafka.PartitionStatus;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Shows the status of the Kafka source and of its partitions, for the admin port.
-public final class KafkaPages {
-    private KafkaPages() {}
+///
+/// @param source empty while the node drains
+public record KafkaPages(Config config, Supplier<Optional<KafkaStatus>> source) implements AdminRoute {
+    private record Page(
+            String client, String brokers, String group, String state, @Nullable String failure,
+            List<Shown> partitions) {}
 
-    public static KafkaPage of(Config config, KafkaStatus status) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("client", status.client());
-        fields.put("brokers", config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow());
-        fields.put("group", config.get(KafkaSettings.KAFKA_GROUP_ID));
+    private record Shown(
+            String topic, int partition, String rule, @Nullable Long position, @Nullable Long committed,
+            @Nullable Long end, @Nullable Long lag, @Nullable Instant pausedSince, @Nullable String pausedWhy) {}
+
+    @Override
+    public Record answer(Question question) throws RouteException {
+        KafkaStatus status = source.get().orElseThrow(AdminPath.KAFKA::missing);
         String reading = status.partitions().isEmpty() ? "waiting" : "reading";
-        fields.put("state", status.failure() != null ? "failing" : reading);
-        fields.put("failure", status.failure());
-        return new KafkaPage(fields, status.partitions().stream().map(KafkaPages::page).toList());
+        return new Page(
+                status.client(),
+                config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow(),
+                config.get(KafkaSettings.KAFKA_GROUP_ID),
+                status.failure() != null ? "failing" : reading,
+                status.failure(),
+                status.partitions().stream()
+                        .filter(partition -> question.viewer().maySee(partition.tenant().orElse(null)))
+                        .map(KafkaPages::shown)
+                        .toList());
     }
 
-    private static BatchPage page(PartitionStatus partition) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("topic", partition.partition().topic());
-        fields.put("partition", partition.partition().number());
-        fields.put("rule", partition.rule());
-        fields.put("position", known(partition.position()));
-        fields.put("committed", known(partition.committed()));
-        fields.put("end", partition.end().isPresent() ? partition.end().getAsLong() : null);
-        fields.put("lag", partition.end().isPresent() && partition.committed() >= 0
-                ? Math.max(0, partition.end().getAsLong() - partition.committed())
-                : null);
-        fields.put("paused_since", partition.pause().map(pause -> pause.since().toString()).orElse(null));
-        fields.put("paused_why", partition.pause().map(PartitionStatus.Pause::why).orElse(null));
-        return new BatchPage(partition.tenant().orElse(null), fields);
+    private static Shown shown(PartitionStatus status) {
+        Long end = status.end().isPresent() ? status.end().getAsLong() : null;
+        return new Shown(
+                status.partition().topic(), status.partition().number(), status.rule(),
+                known(status.position()), known(status.committed()), end,
+                end != null && status.committed() >= 0 ? Math.max(0, end - status.committed()) : null,
+                status.pause().map(PartitionStatus.Pause::since).orElse(null),
+                status.pause().map(PartitionStatus.Pause::why).orElse(null));
     }
 
     private static @Nullable Long known(long offset) {

@@ -1,6 +1,6 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kept;

@@ -1,10 +1,11 @@
 package io.openwit.admin.api;
 
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -34,20 +35,18 @@ public final class LetterGroups {
             this.reason = LetterCause.shortened(reason);
         }
 
-        Map<String, @Nullable Object> fields() {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("reason", reason);
-            fields.put("tenant", cause.tenant() == null ? null : cause.tenant().value());
-            fields.put("source", cause.source());
-            fields.put("signal", cause.signal() == null ? null : cause.signal().label());
-            fields.put("letters", letters);
-            fields.put("rows", rows == 0 ? null : rows);
-            fields.put("newest", newest.equals(Instant.EPOCH) ? null : newest.toString());
-            fields.put("example", ids.getFirst());
-            fields.put("ids", ids);
-            return fields;
+        Shown shown() {
+            return new Shown(
+                    reason, cause.tenant(), cause.source(), cause.signal(), letters, rows == 0 ? null : rows,
+                    newest.equals(Instant.EPOCH) ? null : newest, ids.getFirst(), ids);
         }
     }
+
+    private record Page(boolean complete, List<Shown> groups) {}
+
+    private record Shown(
+            String reason, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal, long letters,
+            @Nullable Long rows, @Nullable Instant newest, String example, List<String> ids) {}
 
     /// Adds letters with one cause. Add the newest first, because a group shows the first reason and the first ids.
     ///
@@ -68,16 +67,13 @@ public final class LetterGroups {
     }
 
     /// The answer of `/api/deadletters/groups`.
-    public Map<String, @Nullable Object> fields() {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("complete", isComplete && groups.size() <= MAX_GROUPS);
-        fields.put("groups", groups.values().stream()
+    public Record page() {
+        return new Page(isComplete && groups.size() <= MAX_GROUPS, groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> -group.letters)
                         .thenComparingLong(group -> -group.rows)
                         .thenComparing(group -> group.ids.getFirst()))
                 .limit(MAX_GROUPS)
-                .map(Group::fields)
+                .map(Group::shown)
                 .toList());
-        return fields;
     }
 }

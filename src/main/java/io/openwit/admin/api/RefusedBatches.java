@@ -1,10 +1,12 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.Viewer;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.deadletter.Redriven;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.SetAside;
 import io.openwit.follower.letters.RecipientLetters;
@@ -13,7 +15,6 @@ import java.io.OutputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The batches that storage or one output has refused, and what the admin address does with them. The letter of an
 /// output has the id `BATCH@NAME`, and is also found by the id of its batch. Thread-safe.
@@ -45,6 +45,12 @@ public final class RefusedBatches implements KeptLetters {
     private final RecipientLetters sender;
     private final LetterPrinter printer;
 
+    private record Listed(
+            String id, Optional<String> output, TenantId tenant, Signal signal, long rows, long bytes, Instant at,
+            String stage, String endpoint, String reason) {}
+
+    private record Damaged(String id, Optional<String> output, String reason) {}
+
     public RefusedBatches(RecipientLetters sender, LetterPrinter printer) {
         this.sender = sender;
         this.printer = printer;
@@ -60,40 +66,22 @@ public final class RefusedBatches implements KeptLetters {
     }
 
     @Override
-    public List<Map<String, @Nullable Object>> newest(Viewer viewer, int limit) {
-        List<Map<String, @Nullable Object>> newest = new ArrayList<>();
+    public List<Record> newest(Viewer viewer, int limit) {
+        List<Record> newest = new ArrayList<>();
         if (viewer.maySee(null)) {
-            letters.damaged().forEach((batch, what) -> {
-                Map<String, @Nullable Object> fields = names(batch);
-                fields.put("reason", what);
-                newest.add(fields);
-            });
+            letters.damaged().forEach((batch, what) -> newest.add(new Damaged(batch + suffix, output, what)));
         }
         letters.all().reversed().stream()
                 .filter(letter -> viewer.maySee(letter.tenant()))
-                .map(this::fields)
+                .map(this::listed)
                 .forEach(newest::add);
         return newest.subList(0, Math.min(limit, newest.size()));
     }
 
-    private Map<String, @Nullable Object> names(BatchId batch) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("id", batch + suffix);
-        output.ifPresent(name -> fields.put("output", name));
-        return fields;
-    }
-
-    private Map<String, @Nullable Object> fields(BatchLetter letter) {
-        Map<String, @Nullable Object> fields = names(letter.batch());
-        fields.put("tenant", letter.tenant().value());
-        fields.put("signal", letter.signal().label());
-        fields.put("rows", letter.rows());
-        fields.put("bytes", letter.bytes());
-        fields.put("at", letter.at().toString());
-        fields.put("stage", letter.stage());
-        fields.put("endpoint", letter.endpoint());
-        fields.put("reason", letter.reason());
-        return fields;
+    private Listed listed(BatchLetter letter) {
+        return new Listed(
+                letter.batch() + suffix, output, letter.tenant(), letter.signal(), letter.rows(), letter.bytes(),
+                letter.at(), letter.stage(), letter.endpoint(), letter.reason());
     }
 
     @Override

@@ -18,7 +18,6 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.Rejects;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -38,13 +37,8 @@ public final class RefusedInput implements Rejects {
     /// heap several times while it is written or read.
     private static final int MAX_AWAITED_ROWS_BYTES = 16 << 20;
 
-    private static final String RECORDS_LOOP = "dead-records";
-    private static final String ROWS_LOOP = "dead-rows";
-    private static final String RECORDS_SCRUB = "dead-records-scrub";
-    private static final String ROWS_SCRUB = "dead-rows-scrub";
-
     private final Clocks clocks;
-    private final Loops loops;
+    private final Loops.Group loops;
     private final InputLetters records;
     private final InputLetters rows;
     private final LetterQueue recordsQueue;
@@ -52,7 +46,7 @@ public final class RefusedInput implements Rejects {
     private final InputRedrive redrive;
 
     /// @param directory of all dead letters
-    public RefusedInput(Config config, Path directory, Clocks clocks, Telemetry telemetry, Loops loops)
+    public RefusedInput(Config config, Path directory, Clocks clocks, Telemetry telemetry, Loops.Group loops)
             throws IOException {
         this.clocks = clocks;
         this.loops = loops;
@@ -63,11 +57,11 @@ public final class RefusedInput implements Rejects {
         rowsQueue = new LetterQueue(rows, clocks, telemetry);
         redrive = new InputRedrive(
                 config.get(DoorSettings.KAFKA_ENABLED) ? KafkaRules.topics(config) : List.of());
-        loops.start(RECORDS_LOOP, recordsQueue);
-        loops.start(ROWS_LOOP, rowsQueue);
+        loops.start("dead-records", recordsQueue);
+        loops.start("dead-rows", rowsQueue);
         LongConsumer scrubbed = telemetry.metrics().deadLetterBytesScrubbed::inc;
-        loops.start(RECORDS_SCRUB, new PacedScrub(records, clocks, scrubbed));
-        loops.start(ROWS_SCRUB, new PacedScrub(rows, clocks, scrubbed));
+        loops.start("dead-records-scrub", new PacedScrub(records, clocks, scrubbed));
+        loops.start("dead-rows-scrub", new PacedScrub(rows, clocks, scrubbed));
     }
 
     /// The dead letters of Kafka records.
@@ -139,11 +133,8 @@ public final class RefusedInput implements Rejects {
     }
 
     /// Call this when the gateway has ended.
-    public void stop(Duration limit) {
-        loops.stop(RECORDS_SCRUB, limit);
-        loops.stop(ROWS_SCRUB, limit);
-        loops.stop(RECORDS_LOOP, limit);
-        loops.stop(ROWS_LOOP, limit);
+    public void stop() {
+        loops.stop();
         while (recordsQueue.step() || rowsQueue.step()) {
             Thread.onSpinWait(); // writes the rows of the last requests
         }

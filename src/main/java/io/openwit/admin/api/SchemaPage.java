@@ -1,32 +1,33 @@
 package io.openwit.admin.api;
 
-import io.openwit.admin.AdminApi;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.Question;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.SeenSchemas;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiFunction;
 
 /// Shows the attributes that rows have had, for `/api/schemas`.
-public record SchemaPage(SeenSchemas schemas) implements AdminApi.Schemas {
+public record SchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> schemas) implements AdminRoute {
+    private record Page(TenantId tenant, Signal signal, boolean complete, List<Key> keys) {}
+
+    private record Key(String key, String type, Map<String, Long> types, long conflicts) {}
+
     @Override
-    public Map<String, @Nullable Object> of(TenantId tenant, Signal signal) {
-        SeenSchemas.Schema schema = schemas.of(tenant, signal);
-        List<Map<String, @Nullable Object>> keys = new ArrayList<>();
-        for (SeenSchemas.Key key : schema.keys()) {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("key", key.name());
-            fields.put("type", key.firstType());
-            fields.put("types", key.types());
-            fields.put("conflicts", key.conflicts());
-            keys.add(fields);
+    public Record answer(Question question) {
+        try {
+            TenantId tenant = question.viewer().tenant()
+                    .or(() -> question.given("tenant").map(TenantId::new))
+                    .orElse(TenantId.DEFAULT);
+            Signal signal = Signal.ofLabel(question.given("signal").orElse(""));
+            SeenSchemas.Schema schema = schemas.apply(tenant, signal);
+            return new Page(tenant, signal, schema.isComplete(), schema.keys().stream()
+                    .map(key -> new Key(key.name(), key.firstType(), key.types(), key.conflicts()))
+                    .toList());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(e.getMessage() + ": ask for /api/schemas?tenant=T&signal=S", e);
         }
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("complete", schema.isComplete());
-        fields.put("keys", keys);
-        return fields;
     }
 }

@@ -3,11 +3,11 @@ package io.openwit.admin.api;
 import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
 import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
 import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.admin.AdminApi;
-import io.openwit.admin.AdminApi.Format;
-import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.admin.QueryRefusedException;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.Question;
+import io.openwit.admin.RouteException;
 import io.openwit.storage.sql.QueryCsv;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
@@ -18,40 +18,50 @@ import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.Visible;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Runs SQL for the admin port, and writes the answer in the format that the caller wants. Thread-safe.
 ///
 /// @param otherStorage a warning for every answer, if other storage nodes have rows too
-public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminApi.Queries {
+public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
     @Override
-    public void query(String sql, Viewer viewer, Format format, Appendable out, Consumer<String> warnings)
-            throws QueryRefusedException, IOException {
-        Visible visible = viewer.tenant().map(Visible::only).orElse(Visible.ALL);
-        List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
-        try {
-            switch (format) {
-                case JSON -> {
-                    QueryJson rows = new QueryJson(out);
-                    store.query(sql, visible, new Warned(rows, found, warnings));
-                    rows.finish();
-                }
-                case CSV -> store.query(sql, visible, new Warned(new QueryCsv(out), found, warnings));
-                case SPREADSHEET -> store.query(sql, visible, new Warned(new QuerySpreadsheet(out), found, warnings));
-                case TABLE -> {
-                    QueryTable rows = new QueryTable(out);
-                    store.query(sql, visible, new Warned(rows, found, warnings));
-                    rows.finish();
-                }
+    public Streamed answer(Question question) {
+        return switch (question.given("format").orElse("json")) {
+            case "json" -> streamed(question, "application/json", QueryJson::new);
+            case "csv" -> streamed(question, "text/csv; charset=utf-8", QueryCsv::new);
+            case "spreadsheet" -> streamed(question, "text/csv; charset=utf-8", QuerySpreadsheet::new);
+            case "table" -> streamed(question, "text/plain; charset=utf-8", QueryTable::new);
+            default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet or table");
+        };
+    }
+
+    private Streamed streamed(Question question, String contentType, Function<Appendable, RowSink> format) {
+        Visible visible = question.viewer().tenant().map(Visible::only).orElse(Visible.ALL);
+        return new Streamed(contentType, (out, warnings) -> {
+            Writer text = new OutputStreamWriter(out, UTF_8);
+            RowSink rows = format.apply(text);
+            List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
+            try {
+                store.query(question.body(), visible, new Warned(rows, found, warnings));
+            } catch (QueryFailedException e) {
+                throw new RouteException(status(e), String.valueOf(e.getMessage()));
             }
-        } catch (QueryFailedException e) {
-            throw new QueryRefusedException(kind(e), String.valueOf(e.getMessage()), e);
-        }
+            if (rows instanceof QueryJson json) {
+                json.finish();
+            } else if (rows instanceof QueryTable table) {
+                table.finish();
+            }
+            text.flush();
+        });
     }
 
     /// Passes a result to its format, and all warnings as one text to the caller.
@@ -77,13 +87,13 @@ public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage
         }
     }
 
-    private static QueryRefusedException.Kind kind(QueryFailedException e) {
+    private static int status(QueryFailedException e) {
         return switch (e.reason()) {
-            case INVALID -> QueryRefusedException.Kind.INVALID;
-            case FORBIDDEN -> QueryRefusedException.Kind.FORBIDDEN;
-            case TOO_LARGE -> QueryRefusedException.Kind.TOO_LARGE;
-            case BUSY -> QueryRefusedException.Kind.BUSY;
-            case FAILED -> QueryRefusedException.Kind.FAILED;
+            case INVALID -> HttpStatus.BAD_REQUEST_400;
+            case FORBIDDEN -> HttpStatus.FORBIDDEN_403;
+            case TOO_LARGE -> HttpStatus.PAYLOAD_TOO_LARGE_413;
+            case BUSY -> HttpStatus.SERVICE_UNAVAILABLE_503;
+            case FAILED -> HttpStatus.INTERNAL_SERVER_ERROR_500;
         };
     }
 }

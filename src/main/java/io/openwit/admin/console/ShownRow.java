@@ -14,7 +14,6 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +31,7 @@ public final class ShownRow {
     private final SealedRows rows;
     private final int row;
     private final Length length;
-    private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    private final Fields fields;
     private int bytes;
     private boolean isCut;
 
@@ -52,26 +51,28 @@ public final class ShownRow {
         }
     }
 
-    /// A row that is in no WAL, with short texts.
-    public static ShownRow of(SealedRows rows, int row, @Nullable TenantId tenant) {
-        return new ShownRow(rows, row, Length.SHORT, tenant, null, false);
-    }
+    /// The row's JSON object.
+    public record Fields(
+            @Nullable String time, String signal, @Nullable String tenant, @Nullable String service, long severity,
+            @Nullable String severityText, @Nullable String text, @Nullable String traceId, @Nullable String spanId,
+            @Nullable String batchId, boolean duplicate, Map<String, @Nullable String> attributes,
+            Map<String, @Nullable String> resource, boolean cut) {}
+
+    /// Can be read as [Fields].
+    private record Repeats(
+            @Nullable String time, @Nullable String service, @Nullable String severityText, @Nullable String traceId,
+            @Nullable String spanId, Signal signal, TenantId tenant, long severity, String text, BatchId batchId,
+            boolean duplicate, int repeatedRows, Map<String, String> attributes, Map<String, String> resource,
+            boolean cut) {}
+
+    /// The fields that depend on the signal.
+    private record Gist(@Nullable String time, long severity, @Nullable String severityText, @Nullable String text) {}
 
     /// Stands for a batch that has only duplicates. The WAL does not keep the content of such a batch again.
-    public static Map<String, @Nullable Object> ofRepeats(Signal signal, TenantId tenant, BatchId batch, int rows) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        List.of("time", "service", "severity_text", "trace_id", "span_id").forEach(name -> fields.put(name, null));
-        fields.put("signal", signal.label());
-        fields.put("tenant", tenant.value());
-        fields.put("severity", 0L);
-        fields.put("text", rows + (rows == 1 ? " row that was" : " rows that were") + " accepted before");
-        fields.put("batch_id", batch.toString());
-        fields.put("duplicate", true);
-        fields.put("repeated_rows", rows);
-        fields.put("attributes", Map.of());
-        fields.put("resource", Map.of());
-        fields.put("cut", false);
-        return fields;
+    public static Record ofRepeats(Signal signal, TenantId tenant, BatchId batch, int rows) {
+        String text = rows + (rows == 1 ? " row that was" : " rows that were") + " accepted before";
+        return new Repeats(
+                null, null, null, null, null, signal, tenant, 0, text, batch, true, rows, Map.of(), Map.of(), false);
     }
 
     /// @param rows borrowed until this returns
@@ -85,24 +86,22 @@ public final class ShownRow {
         this.rows = rows;
         this.row = row;
         this.length = length;
-        fields.put("time", null);
-        fields.put("signal", rows.signal().label());
-        fields.put("tenant", tenant == null ? null : tenant.value());
-        fields.put("service", text("service_name"));
-        switch (rows.signal()) {
+        // The texts use up the limit in this order, and `isCut` is known after the last one.
+        String service = text("service_name");
+        Gist gist = switch (rows.signal()) {
             case LOGS -> readLog();
             case TRACES -> readSpan();
             case METRICS -> readPoint();
-        }
-        fields.put("batch_id", batch == null ? null : batch.toString());
-        fields.put("duplicate", isDuplicate);
-        fields.put("attributes", attributes("attributes"));
-        fields.put("resource", attributes("resource"));
-        fields.put("cut", isCut);
+        };
+        boolean hasIds = rows.signal() != Signal.METRICS;
+        fields = new Fields(
+                gist.time, rows.signal().label(), tenant == null ? null : tenant.value(), service, gist.severity,
+                gist.severityText, gist.text, hasIds ? id("trace_id") : null, hasIds ? id("span_id") : null,
+                batch == null ? null : batch.toString(), isDuplicate, attributes("attributes"), attributes("resource"),
+                isCut);
     }
 
-    /// The members of the row's JSON object.
-    public Map<String, @Nullable Object> fields() {
+    public Fields fields() {
         return fields;
     }
 
@@ -111,37 +110,24 @@ public final class ShownRow {
         return bytes;
     }
 
-    private void readLog() {
-        fields.put("time", time(has("time") ? "time" : "observed_time"));
-        fields.put("severity", has("severity") ? number("severity") : 0L);
-        fields.put("severity_text", text("severity_text"));
-        fields.put("text", text(has("body") ? "body" : "event_name"));
-        fields.put("trace_id", id("trace_id"));
-        fields.put("span_id", id("span_id"));
+    private Gist readLog() {
+        return new Gist(time(has("time") ? "time" : "observed_time"), has("severity") ? number("severity") : 0,
+                text("severity_text"), text(has("body") ? "body" : "event_name"));
     }
 
-    private void readSpan() {
+    private Gist readSpan() {
         boolean hasFailed = has("status_code") && number("status_code") == STATUS_ERROR;
         boolean hasDuration = has("start_time") && has("end_time");
         String duration = hasDuration ? duration(number("end_time") - number("start_time")) : null;
-        fields.put("time", time("start_time"));
-        fields.put("severity", hasFailed ? SEVERITY_ERROR : 0L);
-        fields.put("severity_text", hasFailed ? "ERROR" : null);
-        fields.put("text", words(text("name"), duration, text("status_message")));
-        fields.put("trace_id", id("trace_id"));
-        fields.put("span_id", id("span_id"));
+        return new Gist(time("start_time"), hasFailed ? SEVERITY_ERROR : 0, hasFailed ? "ERROR" : null,
+                words(text("name"), duration, text("status_message")));
     }
 
-    private void readPoint() {
-        fields.put("time", time("time"));
-        fields.put("severity", 0L);
-        fields.put("severity_text", null);
+    private Gist readPoint() {
         String name = text("name");
         String unit = text("unit");
         // The unit `1` marks a plain number.
-        fields.put("text", words(name, pointValue(), "1".equals(unit) ? null : unit));
-        fields.put("trace_id", null);
-        fields.put("span_id", null);
+        return new Gist(time("time"), 0, null, words(name, pointValue(), "1".equals(unit) ? null : unit));
     }
 
     private @Nullable String pointValue() {

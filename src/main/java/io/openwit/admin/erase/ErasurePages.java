@@ -1,6 +1,8 @@
 package io.openwit.admin.erase;
 
-import io.openwit.admin.AdminApi;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.Question;
 import io.openwit.base.erase.Bucket;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
@@ -8,6 +10,7 @@ import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
+import io.openwit.storage.StorageNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,22 +23,60 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The erasures of this node, for the admin address. Thread-safe.
-public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours) implements AdminApi.Erasing {
+public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours) {
     private static final String ERASING = "it is being erased";
 
-    @Override
-    public Map<String, @Nullable Object> plan(TenantId tenant) throws IOException {
-        Map<String, @Nullable Object> places = new LinkedHashMap<>();
-        for (Eraser eraser : erasures.erasers()) {
-            places.put(eraser.place().label(), describe(eraser, tenant));
+    /// What an erasure would delete, and the [Neighbours] that may have rows of the tenant.
+    ///
+    /// @param places what each place of the node has of the tenant, or null
+    /// @param watch goes back with the order; null from an older node
+    /// @param storage the name of the node's storage, as its senders know it
+    public record Plan(
+            String node, Map<String, @Nullable String> places, @Nullable String watch, List<String> turnedOff,
+            @Nullable String storage, List<String> senders, List<Neighbours.Endpoint> endpoints, List<String> outputs,
+            List<String> cutOff) {}
+
+    /// How far the tenant's last erasure has come.
+    ///
+    /// @param ordered null if the node has had no order
+    /// @param cut the node's last batch before the erasure
+    /// @param unfinished what each place waits for
+    public record State(
+            String node, @Nullable String ordered, @Nullable String order, @Nullable String cut, boolean finished,
+            boolean paused, List<String> done, Map<String, String> unfinished, List<String> turnedOff) {}
+
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.ERASE_PLAN, question -> plan(tenantOf(question)));
+        routes.add(AdminPath.ERASE, question -> order(tenantOf(question), question));
+        routes.add(AdminPath.ERASE_HOLD, question -> hold(tenantOf(question), isHeld(question)));
+        routes.add(AdminPath.ERASE_STATE, question -> state(tenantOf(question)));
+    }
+
+    private static TenantId tenantOf(Question question) {
+        List<String> tenants = question.parameters().getOrDefault("tenant", List.of());
+        if (tenants.size() != 1) {
+            throw new IllegalArgumentException("the parameter `tenant` must name one tenant");
         }
-        Map<String, @Nullable Object> page = new LinkedHashMap<>();
-        page.put("node", node.value());
-        page.put("places", places);
-        page.put("watch", neighbours.storage().isPresent() ? erasures.watch(tenant) : "");
-        page.put("turned_off", turnedOff(erasures.buckets().names()));
-        page.putAll(neighbours.fields());
-        return page;
+        return new TenantId(tenants.getFirst());
+    }
+
+    private static boolean isHeld(Question question) {
+        return question.given("hold").orElse("").equals("true");
+    }
+
+    private Plan plan(TenantId tenant) throws IOException {
+        Map<String, @Nullable String> places = new LinkedHashMap<>();
+        erasures.erasers().forEach(eraser -> places.put(eraser.place().label(), describe(eraser, tenant)));
+        return new Plan(
+                node.value(),
+                places,
+                neighbours.storage().isPresent() ? erasures.watch(tenant) : "",
+                turnedOff(erasures.buckets().names()),
+                neighbours.storage().map(StorageNode::startName).orElse(null),
+                neighbours.senders().stream().map(NodeId::value).sorted().toList(),
+                neighbours.endpoints().stream().map(Neighbours::identify).toList(),
+                neighbours.outputs(),
+                neighbours.cutOff());
     }
 
     private List<String> turnedOff(Set<String> buckets) {
@@ -50,34 +91,35 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         }
     }
 
-    @Override
-    public Map<String, @Nullable Object> order(
-            TenantId tenant, String id, String watch, String ingestNodes, boolean isHeld, String client)
-            throws IOException {
+    /// Begins an erasure, and does not wait for its end.
+    private State order(TenantId tenant, Question question) throws IOException {
         List<BatchId> cuts = new ArrayList<>();
         Set<NodeId> takingPart = new HashSet<>();
-        for (String line : ingestNodes.lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
+        for (String line : question.body().lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
             String[] words = line.split(" ", 2);
             takingPart.add(new NodeId(words[0]));
             if (words.length == 2) {
                 cuts.add(BatchId.parse(words[1]));
             }
         }
-        erasures.order(new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld, neighbours.senders()), watch);
+        String id = question.given("order").orElse("");
+        String client = question.client().replaceFirst("^/", "");
+        erasures.order(
+                new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld(question), neighbours.senders()),
+                question.given("watch").orElse(""));
         return state(tenant);
     }
 
-    @Override
-    public void hold(TenantId tenant, boolean isHeld) {
+    private State hold(TenantId tenant, boolean isHeld) {
         if (!isHeld) {
             erasures.release(tenant);
         } else if (erasures.find(tenant).isPresent()) {
             erasures.hold(tenant);
         }
+        return state(tenant);
     }
 
-    @Override
-    public Map<String, @Nullable Object> state(TenantId tenant) {
+    private State state(TenantId tenant) {
         Optional<Erasure> last = erasures.find(tenant);
         Map<String, String> waits = erasures.waits(tenant);
         Map<String, String> unfinished = new LinkedHashMap<>();
@@ -96,16 +138,15 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
                         waits.getOrDefault(name, ERASING));
             }
         }
-        Map<String, @Nullable Object> page = new LinkedHashMap<>();
-        page.put("node", node.value());
-        page.put("ordered", last.map(Erasure::ordered).orElse(null));
-        page.put("order", last.map(Erasure::orderId).orElse(null));
-        page.put("cut", last.map(erasure -> erasure.cuts().get(node)).orElse(null));
-        page.put("finished", last.filter(Erasure::isFinished).isPresent());
-        page.put("paused", erasures.isPaused(tenant));
-        page.put("done", done);
-        page.put("unfinished", unfinished);
-        page.put("turned_off", turnedOff(owed));
-        return page;
+        return new State(
+                node.value(),
+                last.map(erasure -> erasure.ordered().toString()).orElse(null),
+                last.map(Erasure::orderId).orElse(null),
+                last.map(erasure -> erasure.cuts().get(node)).map(BatchId::toString).orElse(null),
+                last.filter(Erasure::isFinished).isPresent(),
+                erasures.isPaused(tenant),
+                done,
+                unfinished,
+                turnedOff(owed));
     }
 }

@@ -3,7 +3,8 @@ package io.openwit.cli.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonParseException;
-import io.openwit.admin.AdminApi;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.PageJson;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.ClientTls;
@@ -20,13 +21,12 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /// Calls the admin address of a node, for the commands that need it.
 public final class AdminClient implements AutoCloseable {
@@ -69,25 +69,24 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /// @throws CommandException the node cannot be reached, or refuses the request; the message gives its reason
-    public Map<String, @Nullable Object> get(String path) throws CommandException, InterruptedException {
-        return read(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path);
+    public <P> P get(String path, Class<P> page) throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path, page);
     }
 
     /// As [#get], for a request that changes something, and may take any time.
-    public Map<String, @Nullable Object> post(String path, String text) throws CommandException, InterruptedException {
-        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)), path);
+    public <P> P post(String path, String text, Class<P> page) throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text)), path, page);
     }
 
     /// As [#post], within [#ANSWER_TIMEOUT]. A request that fails may have its effect all the same, even later.
-    public Map<String, @Nullable Object> postBriefly(String path, String text)
-            throws CommandException, InterruptedException {
-        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text, UTF_8)).timeout(ANSWER_TIMEOUT), path);
+    public <P> P postBriefly(String path, String text, Class<P> page) throws CommandException, InterruptedException {
+        return read(HttpRequest.newBuilder().POST(BodyPublishers.ofString(text)).timeout(ANSWER_TIMEOUT), path, page);
     }
 
-    private Map<String, @Nullable Object> read(HttpRequest.Builder request, String path)
+    private <P> P read(HttpRequest.Builder request, String path, Class<P> page)
             throws CommandException, InterruptedException {
         try (InputStream body = send(request, path).body()) {
-            return JsonObject.read(body);
+            return PageJson.read(body, page);
         } catch (IOException e) {
             throw broken(e);
         }
@@ -108,7 +107,7 @@ public final class AdminClient implements AutoCloseable {
         HttpResponse<InputStream> response =
                 send(HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)), "/api/query?format=" + format);
         copy(response, out);
-        return response.headers().firstValue(AdminApi.Queries.WARNING_HEADER);
+        return response.headers().firstValue(AdminRoute.WARNING_HEADER);
     }
 
     private void copy(HttpResponse<InputStream> response, OutputStream out) throws CommandException {
@@ -171,7 +170,7 @@ public final class AdminClient implements AutoCloseable {
         try (InputStream body = response.body()) {
             byte[] bytes = body.readNBytes(MAX_ERROR_BYTES);
             said = new String(bytes, UTF_8);
-            said = String.valueOf(JsonObject.read(new ByteArrayInputStream(bytes)).getOrDefault("error", said));
+            said = Objects.toString(PageJson.read(new ByteArrayInputStream(bytes), AdminRoute.Failure.class).error(), said);
         } catch (JsonParseException e) {
             // The answer is not from an OpenWit node, so it is shown as it is.
             return CommandException.failed(url + " answered " + response.statusCode() + ": " + said, e);

@@ -1,11 +1,11 @@
 package io.openwit.cli.demo;
 
+import io.openwit.admin.PageJson;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.JsonObject;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -275,25 +275,23 @@ public final class Demo {
                     .map(report -> report.signals().get(signal))
                     .map(SignalReport::counts)
                     .reduce(LoadCounts.NONE, LoadCounts::plus);
-            Map<String, ?> found = row(admin, "select count(*) as stored,"
+            Counted found = row(admin, "select count(*) as stored,"
                     + " count(distinct attributes['load.run'] || '/' || attributes['load.seq']) as different from "
                     + signal.label() + " where attributes['load.run'] in (" + runs + ")");
-            books.add(new Books(
-                    signal, counts, number(found, "stored"), number(found, "different"), node.duplicateRows(signal)));
+            books.add(new Books(signal, counts, found.stored, found.different, node.duplicateRows(signal)));
         }
         return books;
     }
 
-    private static Map<String, ?> row(AdminClient admin, String sql)
+    private static Counted row(AdminClient admin, String sql)
             throws CommandException, IOException, InterruptedException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         admin.query(sql, "json", answer);
-        return JsonObject.readFirst(new ByteArrayInputStream(answer.toByteArray()));
+        List<?> rows = PageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
+        return PageJson.as(Counted.class, rows.getFirst());
     }
 
-    private static long number(Map<String, ?> row, String name) {
-        return row.get(name) instanceof Number number ? number.longValue() : 0;
-    }
+    private record Counted(long stored, long different) {}
 
     private void print(List<Books> books, List<LoadReport> reports) {
         String columns = "%-8s %12s %14s %12s %12s %8s %14s";

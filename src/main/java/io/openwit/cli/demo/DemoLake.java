@@ -1,8 +1,8 @@
 package io.openwit.cli.demo;
 
+import io.openwit.admin.PageJson;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.client.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -77,13 +77,11 @@ public record DemoLake(Path warehouse) {
             return 0;
         }
         try (InputStream in = Files.newInputStream(metadata.resolve(Files.readString(hint) + ".metadata.json"))) {
+            record Snapshot(Map<String, String> summary) {}
+            record Metadata(List<Snapshot> snapshots) {}
+            List<Snapshot> all = PageJson.read(in, Metadata.class).snapshots();
             // Only this node commits, so the last snapshot is the current one.
-            return JsonObject.read(in).get("snapshots") instanceof List<?> snapshots
-                    && !snapshots.isEmpty()
-                    && snapshots.getLast() instanceof Map<?, ?> snapshot
-                    && snapshot.get("summary") instanceof Map<?, ?> summary
-                            ? Long.parseLong(String.valueOf(summary.get("total-records")))
-                            : 0;
+            return all.isEmpty() ? 0 : Long.parseLong(all.getLast().summary().getOrDefault("total-records", "0"));
         }
     }
 }

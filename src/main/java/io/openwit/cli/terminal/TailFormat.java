@@ -1,8 +1,8 @@
 package io.openwit.cli.terminal;
 
-import io.openwit.admin.JsonWriter;
+import io.openwit.admin.PageJson;
+import io.openwit.admin.console.ShownRow;
 import io.openwit.base.process.TerminalText;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// How `tail` prints a row of `/api/tail`.
@@ -14,35 +14,33 @@ public enum TailFormat {
     private static final int TIME_CHARS = "2026-01-31T12:00:00.000".length();
 
     /// One line that is safe for a terminal, without its end.
-    public String line(Map<?, ?> row) {
+    public String line(Object row) {
         return TerminalText.line(switch (this) {
-            case TEXT -> text(row);
-            case JSON -> JsonWriter.compact(row);
+            case TEXT -> text(PageJson.as(ShownRow.Fields.class, row));
+            case JSON -> PageJson.compact(row);
         });
     }
 
-    private static String text(Map<?, ?> row) {
+    private static String text(ShownRow.Fields row) {
         StringBuilder line = new StringBuilder();
-        line.append(row.get("time") instanceof String time ? time.substring(0, TIME_CHARS) + "Z" : "-");
-        line.append(' ').append(row.get("tenant")).append(' ').append(textOr(row.get("service"), "-"));
-        line.append(' ').append(textOr(row.get("severity_text"), String.valueOf(row.get("signal"))));
-        line.append(Boolean.TRUE.equals(row.get("duplicate")) ? " [duplicate] " : " ");
-        line.append(textOr(row.get("text"), "-"));
-        if (row.get("attributes") instanceof Map<?, ?> attributes) {
-            attributes.forEach((key, value) -> line.append(' ').append(key).append('=').append(word(value)));
-        }
-        if (row.get("trace_id") instanceof String trace) {
+        line.append(row.time() instanceof String time ? time.substring(0, TIME_CHARS) + "Z" : "-");
+        line.append(' ').append(row.tenant()).append(' ').append(textOr(row.service(), "-"));
+        line.append(' ').append(textOr(row.severityText(), row.signal()));
+        line.append(row.duplicate() ? " [duplicate] " : " ");
+        line.append(textOr(row.text(), "-"));
+        row.attributes().forEach((key, value) -> line.append(' ').append(key).append('=').append(word(value)));
+        if (row.traceId() instanceof String trace) {
             line.append(" trace_id=").append(trace);
         }
         return line.toString();
     }
 
-    private static String textOr(@Nullable Object value, String otherwise) {
-        return value instanceof String text && !text.isEmpty() ? text : otherwise;
+    private static String textOr(@Nullable String value, String otherwise) {
+        return value != null && !value.isEmpty() ? value : otherwise;
     }
 
-    private static String word(@Nullable Object value) {
+    private static String word(@Nullable String value) {
         String text = textOr(value, "");
-        return text.contains(" ") || text.contains("\"") ? JsonWriter.compact(text) : text;
+        return text.contains(" ") || text.contains("\"") ? PageJson.compact(text) : text;
     }
 }

@@ -6,9 +6,15 @@ import static io.openwit.admin.console.flow.Quantities.count;
 import static io.openwit.admin.console.flow.Quantities.duration;
 import static io.openwit.admin.console.flow.Quantities.percent;
 
+import io.openwit.admin.console.flow.FlowFigures.Load;
+import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.admin.console.flow.FlowView;
 import io.openwit.admin.console.flow.FlowWatch;
+import io.openwit.admin.console.flow.TenantsPage.Sent;
+import io.openwit.admin.console.flow.TenantsPage.Tenants;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.TerminalText;
+import io.openwit.base.telemetry.Balance;
 import io.openwit.cli.client.AdminClient;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,9 +24,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the answers of `/api/flow` and `/api/tenants` as lines of at most [#WIDTH] columns. Every text of the node
@@ -40,153 +43,115 @@ public final class TopScreen {
 
     private static final String STAGE = "%1s %-18s %10s %5s %7s  %s";
     private static final String TENANT = "  %-18s %10s %11s %11s %11s %11s";
-    private static final List<String> TERMS =
-            List.of("received", "accepted", "duplicate", "rejected", "refused", "in_flight");
+    private static final String BALANCE = "%-7s %11s %11s %11s %11s %11s %11s";
 
-    private final Part flow;
     private final List<String> lines = new ArrayList<>();
 
-    /// An object of an answer. A missing object is empty, and a missing number is 0.
-    private record Part(Map<?, ?> fields) {
-        boolean has(String name) {
-            return fields.get(name) != null;
-        }
+    /// The stage that the verdict names gets a mark.
+    private final @Nullable String culprit;
 
-        Part part(String name) {
-            return new Part(fields.get(name) instanceof Map<?, ?> map ? map : Map.of());
-        }
-
-        List<Part> list(String name) {
-            return fields.get(name) instanceof List<?> list
-                    ? list.stream().map(item -> new Part((Map<?, ?>) item)).toList()
-                    : List.of();
-        }
-
-        String text(String name) {
-            return has(name) ? safe(String.valueOf(fields.get(name))) : "";
-        }
-
-        double number(String name) {
-            return fields.get(name) instanceof Number number ? number.doubleValue() : 0;
-        }
-    }
-
-    private TopScreen(Part flow) {
-        this.flow = flow;
+    private TopScreen(@Nullable String culprit) {
+        this.culprit = culprit;
     }
 
     /// Asks the node.
     ///
     /// @throws CommandException the node cannot be reached, or refuses
     public static List<String> read(AdminClient admin) throws CommandException, InterruptedException {
-        Map<String, @Nullable Object> flow = admin.get("/api/flow");
-        if (!new Part(flow).has("verdict")) {
+        FlowView flow = admin.get("/api/flow", FlowView.class);
+        if (flow.verdict() == null) {
             throw CommandException.failed(admin.url() + " is not the admin address of a node");
         }
-        return of(flow, new Part(flow).has("balance") ? admin.get("/api/tenants") : Map.of());
+        return of(flow, flow.balance() == null ? List.of() : admin.get("/api/tenants", Tenants.class).tenants());
     }
 
-    static List<String> of(Map<?, ?> flow, Map<?, ?> tenants) {
-        TopScreen screen = new TopScreen(new Part(flow));
-        screen.head();
-        screen.alarms();
-        screen.balance();
-        screen.stages();
-        screen.tenants(new Part(tenants).list("tenants"));
+    static List<String> of(FlowView flow, List<Sent> tenants) {
+        TopScreen screen = new TopScreen(flow.verdict().stage());
+        screen.head(flow);
+        screen.alarms(flow.alarms());
+        screen.balance(flow.balance(), flow.rates());
+        screen.stages(flow);
+        screen.tenants(tenants);
         return screen.lines;
     }
 
     /// The screen while the node does not answer.
     public static List<String> ofFailure(String message) {
-        TopScreen screen = new TopScreen(new Part(Map.of()));
-        screen.wrap("trying again: ", safe(message), Integer.MAX_VALUE);
+        TopScreen screen = new TopScreen(null);
+        screen.wrap("trying again: ", message, Integer.MAX_VALUE);
         return screen.lines;
     }
 
-    private void head() {
-        Instant now = Instant.parse(flow.text("time"));
-        Duration uptime = Duration.between(Instant.parse(flow.text("started")), now);
-        add("%s  %s  %s  up %s  %s UTC".formatted(
-                cut(flow.text("node"), NAME_WIDTH), flow.text("role") + " " + flow.text("version"), flow.text("state"),
+    private void head(FlowView flow) {
+        Instant now = Instant.parse(flow.time());
+        Duration uptime = Duration.between(Instant.parse(flow.started()), now);
+        add("%s  %s %s  %s  up %s  %s UTC".formatted(
+                cut(safe(flow.node()), NAME_WIDTH), safe(flow.role()), safe(flow.version()), safe(flow.state()),
                 duration((double) Math.max(0, uptime.toSeconds())),
                 DateTimeFormatter.ISO_LOCAL_TIME.format(now.truncatedTo(ChronoUnit.SECONDS).atOffset(ZoneOffset.UTC))));
-        Part verdict = flow.part("verdict");
-        wrap("[" + verdict.text("level") + "] ", verdict.text("sentence"), Integer.MAX_VALUE);
+        wrap("[" + safe(flow.verdict().level()) + "] ", flow.verdict().sentence(), Integer.MAX_VALUE);
     }
 
-    private void alarms() {
-        List<Part> alarms = flow.list("alarms");
-        alarms.stream()
-                .limit(MAX_ALARMS)
-                .forEach(alarm -> wrap("alarm: ", alarm.text("name") + ": " + alarm.text("detail"), 2));
+    private void alarms(List<FlowView.Standing> alarms) {
+        alarms.stream().limit(MAX_ALARMS).forEach(alarm -> wrap("alarm: ", alarm.name() + ": " + alarm.detail(), 2));
         if (alarms.size() > MAX_ALARMS) {
             add("and " + (alarms.size() - MAX_ALARMS) + " more at /health/ready");
         }
     }
 
-    private void balance() {
-        if (!flow.has("balance")) {
-            return;
+    private void balance(@Nullable Balance rows, @Nullable RowRates rates) {
+        if (rows != null) {
+            lines.add("");
+            add(BALANCE.formatted("", "received", "accepted", "duplicate", "rejected", "refused", "in flight"));
+            add(BALANCE.formatted("rows", fitted(rows.received()), fitted(rows.accepted()), fitted(rows.duplicate()),
+                    fitted(rows.rejected()), fitted(rows.refused()), fitted(rows.inFlight())));
         }
-        Part rates = flow.part("rates");
-        lines.add("");
-        balanceLine("", term -> term.replace('_', ' '));
-        balanceLine("rows", term -> fitted(flow.part("balance").number(term)));
-        balanceLine("rows/s", term -> rates.has(term) ? about(rates.number(term)) : "");
+        if (rates != null) {
+            add(BALANCE.formatted("rows/s", about(rates.received()), about(rates.accepted()), about(rates.duplicate()),
+                    about(rates.rejected()), about(rates.refused()), ""));
+        }
     }
 
-    private void balanceLine(String title, UnaryOperator<String> cell) {
-        add("%-7s".formatted(title) + TERMS.stream().map(cell).map(" %11s"::formatted).collect(Collectors.joining()));
-    }
-
-    private void stages() {
-        if (!flow.has("gateway") && !flow.has("wal") && !flow.has("storage")) {
+    private void stages(FlowView flow) {
+        if (flow.gateway() == null && flow.wal() == null && flow.storage() == null) {
             return;
         }
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
-        for (Part door : flow.list("doors")) {
-            stage("door " + door.text("name"), door, door.number("rows_per_second"),
-                    bytes(door.number("bytes_per_second")) + "/s");
+        for (FlowView.DoorStage door : flow.doors()) {
+            stage("door " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s");
         }
-        if (flow.has("gateway")) {
-            Part gateway = flow.part("gateway");
-            stage("gateway", gateway, flow.part("rates").number("received"),
-                    percent(gateway.number("memory_share")) + " of its memory");
+        if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
+            stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),
+                    percent(gateway.memoryShare()) + " of its memory");
         }
-        if (flow.has("wal")) {
-            Part wal = flow.part("wal");
-            stage("wal", wal, wal.number("rows_per_second"),
-                    bytes(wal.number("used_bytes")) + " of " + bytes(wal.number("max_bytes")));
+        if (flow.wal() instanceof FlowView.WalStage wal) {
+            stage("wal", wal.load(), wal.rowsPerSecond(),
+                    bytes((double) wal.usedBytes()) + " of " + bytes((double) wal.maxBytes()));
         }
-        for (Part follower : flow.list("followers")) {
-            stage(follower.text("name"), follower, follower.number("rows_per_second"), backlog(follower));
+        for (FlowView.FollowerStage follower : flow.followers()) {
+            stage(follower.name(), follower.load(), follower.rowsPerSecond(), backlog(follower));
         }
-        if (flow.has("storage")) {
-            Part storage = flow.part("storage");
-            stage("storage", storage, storage.number("rows_per_second"),
-                    bytes(storage.number("bytes")) + ", " + bytes(storage.number("free_bytes")) + " free");
+        if (flow.storage() instanceof FlowView.StorageStage storage) {
+            stage("storage", storage.load(), storage.rowsPerSecond(),
+                    bytes((double) storage.bytes()) + ", " + bytes((double) storage.freeBytes()) + " free");
         }
     }
 
-    /// The culprit of the verdict gets a mark.
-    private void stage(String name, Part stage, double rate, String detail) {
-        Part load = stage.part("load");
-        UnaryOperator<String> share = state -> load.has(state) ? percent(load.number(state)) : "";
-        add(STAGE.formatted(name.equals(flow.part("verdict").text("stage")) ? ">" : "", cut(name, NAME_WIDTH),
-                about(rate), share.apply("busy"), share.apply("blocked"), detail));
+    private void stage(String name, @Nullable Load load, double rate, String detail) {
+        add(STAGE.formatted(name.equals(culprit) ? ">" : "", cut(safe(name), NAME_WIDTH), about(rate),
+                load == null ? "" : percent(load.busy()), load == null ? "" : percent(load.blocked()), detail));
     }
 
-    private static String backlog(Part follower) {
-        boolean isFailing = Boolean.TRUE.equals(follower.fields.get("failing"));
-        if (follower.number("age_seconds") < FlowWatch.BEHIND_SECONDS) {
-            return isFailing ? "failing" : "up to date";
+    private static String backlog(FlowView.FollowerStage follower) {
+        if (follower.ageSeconds() < FlowWatch.BEHIND_SECONDS) {
+            return follower.failing() ? "failing" : "up to date";
         }
-        return (isFailing ? "failing: " : "behind: ") + about(follower.number("lag_rows"), "row") + ", "
-                + duration(follower.number("age_seconds"));
+        return (follower.failing() ? "failing: " : "behind: ") + about((double) follower.lagRows(), "row") + ", "
+                + duration(follower.ageSeconds());
     }
 
-    private void tenants(List<Part> tenants) {
+    private void tenants(List<Sent> tenants) {
         if (tenants.isEmpty()) {
             return;
         }
@@ -194,18 +159,15 @@ public final class TopScreen {
         add(TENANT.formatted(tenants.size() > MAX_TENANTS ? "top " + MAX_TENANTS + " of " + tenants.size() : "tenant",
                 "rows/s", "bytes/s", "accepted", "rejected", "refused"));
         tenants.stream()
-                .sorted(Comparator.comparingDouble((Part tenant) -> tenant.number("rows_per_second"))
-                        .thenComparingDouble(tenant -> tenant.number("received"))
-                        .reversed())
+                .sorted(Comparator.comparingDouble(Sent::rowsPerSecond).thenComparingLong(Sent::received).reversed())
                 .limit(MAX_TENANTS)
-                .forEach(tenant -> add(TENANT.formatted(cut(tenant.text("tenant"), NAME_WIDTH),
-                        about(tenant.number("rows_per_second")), bytes(tenant.number("bytes_per_second")),
-                        fitted(tenant.number("accepted")), fitted(tenant.number("rejected")),
-                        fitted(tenant.number("refused")))));
+                .forEach(sent -> add(TENANT.formatted(cut(safe(sent.tenant()), NAME_WIDTH),
+                        about(sent.rowsPerSecond()), bytes(sent.bytesPerSecond()),
+                        fitted(sent.accepted()), fitted(sent.rejected()), fitted(sent.refused()))));
     }
 
-    private static String fitted(double rows) {
-        return rows <= MAX_EXACT ? count(rows) : count(rows / 1e6) + " M";
+    private static String fitted(long rows) {
+        return rows <= MAX_EXACT ? count((double) rows) : count(rows / 1e6) + " M";
     }
 
     private void add(String line) {
@@ -215,7 +177,7 @@ public final class TopScreen {
     /// Adds a text that breaks between words, with a label before its first line. The last line is cut.
     private void wrap(String label, String text, int maxLines) {
         int room = WIDTH - label.length();
-        String rest = text;
+        String rest = safe(text);
         for (int line = 1; !rest.isEmpty(); line++) {
             int fits = line == maxLines ? rest.length() : charsWithin(rest, room);
             int space = fits == rest.length() ? -1 : rest.lastIndexOf(' ', fits);
@@ -243,7 +205,7 @@ public final class TopScreen {
         return chars;
     }
 
-    private static String safe(String text) {
-        return TerminalText.line(text).replace('\t', ' ');
+    private static String safe(@Nullable String text) {
+        return text == null ? "" : TerminalText.line(text).replace('\t', ' ');
     }
 }

@@ -3,8 +3,8 @@ package io.openwit.admin.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.admin.AdminApi;
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.PageFields;
+import io.openwit.admin.Viewer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Rejected;
@@ -39,8 +39,9 @@ class FailedRequestLetterTest {
         Telemetry telemetry = new Telemetry(clocks, io.opentelemetry.api.OpenTelemetry.noop());
         Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
         Loops loops = new Loops(telemetry, Duration.ofSeconds(1));
-        RefusedInput refused = new RefusedInput(config, directory, clocks, telemetry, loops);
-        AdminApi.Letters rows = refused.letters().getLast();
+        Loops.Group threads = loops.group(() -> Duration.ofSeconds(30));
+        RefusedInput refused = new RefusedInput(config, directory, clocks, telemetry, threads);
+        KeptLetters rows = refused.letters().getLast();
         try (DoorFixture door = new DoorFixture(refused)) {
             refused.redriveThrough(door.gateway);
             door.reading = () -> {
@@ -67,14 +68,14 @@ class FailedRequestLetterTest {
             assertThat(door.rows()).isEqualTo(3);
             await().until(door.gateway::idle);
         } finally {
-            refused.stop(Duration.ofSeconds(30));
+            refused.stop();
         }
     }
 
-    private static Map<String, Object> only(AdminApi.Letters letters) throws Exception {
-        List<Map<String, Object>> newest = letters.newest(Viewer.EVERYTHING, 10);
+    private static Map<String, Object> only(KeptLetters letters) throws Exception {
+        List<Record> newest = letters.newest(Viewer.EVERYTHING, 10);
         assertThat(newest).hasSize(1);
-        return newest.getFirst();
+        return PageFields.of(newest.getFirst());
     }
 
     private static Outcome export(DoorFixture door) throws Exception {

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.PageFields;
+import io.openwit.admin.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kind;
@@ -73,15 +74,16 @@ class InputLetterServiceTest {
         Redriven redriven = service.redrive(List.of(), Viewer.EVERYTHING);
 
         assertThat(redriven.reasons()).singleElement().asString().contains("the record has no logs");
-        assertThat(service.newest(Viewer.EVERYTHING, 10)).singleElement().extracting(fields -> fields.get("offset"))
-                .isEqualTo(0L);
+        assertThat(service.newest(Viewer.EVERYTHING, 10)).singleElement()
+                .extracting(letter -> PageFields.of(letter).get("offset"))
+                .isEqualTo(0);
         assertThat(door.rows()).isEqualTo(1);
     }
 
     @Test
     void aRecordThatWasTooLargeToBeKeptIsShownAndStays() throws Exception {
         keep(0, "poison (the value of 9999999 bytes is too large to keep)", null);
-        String id = String.valueOf(service.newest(Viewer.EVERYTHING, 1).getFirst().get("id"));
+        String id = String.valueOf(PageFields.of(service.newest(Viewer.EVERYTHING, 1).getFirst()).get("id"));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
         service.show(id, shown);

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.PageJson;
+import io.openwit.admin.Viewer;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.disk.FileDisk;
@@ -122,6 +123,6 @@ class LetterCensusTest {
     private JsonNode groups() throws IOException {
         LetterGroups groups = new LetterGroups();
         census.count(Viewer.EVERYTHING, groups);
-        return new ObjectMapper().valueToTree(groups.fields());
+        return new ObjectMapper().readTree(PageJson.compact(groups.page()));
     }
 }

@@ -2,6 +2,9 @@ package io.openwit.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.admin.PageJson;
+import io.openwit.admin.console.flow.FlowView;
+import io.openwit.admin.console.flow.TenantsPage;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +21,7 @@ class TopScreenTest {
         List<Object> many = Collections.nCopies(9, huge);
 
         List<String> lines = TopScreen.of(
-                Map.of(
+                PageJson.as(FlowView.class, Map.of(
                         "node", hostile,
                         "time", "2026-12-27T05:45:00Z",
                         "started", "2026-12-27T05:40:00Z",
@@ -26,8 +29,8 @@ class TopScreenTest {
                         "balance", huge,
                         "wal", huge,
                         "followers", many,
-                        "alarms", many),
-                Map.of("tenants", many));
+                        "alarms", many)),
+                PageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants());
 
         assertThat(Stream.concat(lines.stream(), TopScreen.ofFailure(hostile).stream())).allSatisfy(line -> {
             assertThat(line.chars()).noneMatch(Character::isISOControl);

@@ -13,7 +13,7 @@ import java.util.OptionalDouble;
 ///
 /// @param gateway empty in a process without a gateway; likewise `wal` and `storage`
 /// @param alarms their details by name, sorted
-record FlowFigures(
+public record FlowFigures(
         MemberState state,
         Optional<GatewayFlow> gateway,
         Optional<WalFlow> wal,
@@ -37,12 +37,12 @@ record FlowFigures(
     }
 
     /// The shares of a stage's time, each 0 to 1. All are 0 before the stage has run.
-    record Load(double busy, double idle, double blocked) {
+    public record Load(double busy, double idle, double blocked) {
         static final Load UNKNOWN = new Load(0, 0, 0);
     }
 
     /// The changes of a [Balance], in rows.
-    record RowRates(double received, double accepted, double duplicate, double rejected, double refused) {
+    public record RowRates(double received, double accepted, double duplicate, double rejected, double refused) {
         static final RowRates ZERO = new RowRates(0, 0, 0, 0, 0);
     }
 

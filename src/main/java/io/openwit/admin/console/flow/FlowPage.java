@@ -1,9 +1,8 @@
 package io.openwit.admin.console.flow;
 
-import static io.openwit.admin.console.flow.JsonFields.object;
-
-import io.openwit.admin.ConsolePage;
+import io.openwit.admin.AdminRoute;
 import io.openwit.admin.NodeStatus;
+import io.openwit.admin.Question;
 import io.openwit.admin.console.flow.FlowFigures.DoorFlow;
 import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
 import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
@@ -13,10 +12,15 @@ import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
 import io.openwit.admin.console.flow.FlowWatch.Sample;
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.process.Release;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Balance;
+import io.openwit.door.DoorSettings;
+import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.gateway.access.AccessSettings;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -26,79 +30,65 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// `/api/flow`: the latest sample. A tenant's token gets only its own balance, rates and verdict.
-public final class FlowPage implements ConsolePage {
+///
+/// @param hasHttpTls whether the OTLP/HTTP door uses TLS
+public record FlowPage(FlowWatch watch, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
+        implements AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
 
-    private final FlowWatch watch;
-    private final Facts facts;
-    private final Supplier<NodeStatus> status;
-
-    /// What stays the same while the node runs.
-    ///
-    /// @param kafkaBrokers empty if the node reads no Kafka
-    /// @param hasBatches whether the node can look up batches
-    /// @param hasHttpTls whether the OTLP/HTTP door uses TLS
-    public record Facts(
-            String version,
-            Instant started,
-            boolean hasAuthentication,
-            Optional<String> kafkaBrokers,
-            boolean hasBatches,
-            boolean hasLetters,
-            boolean hasHttpTls) {}
-
-    public FlowPage(FlowWatch watch, Facts facts, Supplier<NodeStatus> status) {
-        this.watch = watch;
-        this.facts = facts;
-        this.status = status;
-    }
-
     @Override
-    public Map<String, @Nullable Object> answer(Question question) throws IOException {
+    public FlowView answer(Question question) throws IOException {
         Sample sample = watch.latest();
         NodeStatus node = status.get();
-        Optional<String> tenant = question.viewer().tenant().map(TenantId::value);
-        JsonFields page = object()
-                .put("node", node.node())
-                .put("role", node.role())
-                .put("version", facts.version)
-                .put("state", node.state())
-                .put("ready", node.ready())
-                .put("time", sample.time().truncatedTo(ChronoUnit.MILLIS))
-                .put("started", facts.started.truncatedTo(ChronoUnit.MILLIS))
-                .put("viewer", object()
-                        .put("tenant", tenant.orElse(null))
-                        .put("operator", tenant.isEmpty())
-                        .put("authenticated", facts.hasAuthentication)
-                        .map())
-                .put("has", has())
-                .put("http_url", httpUrl(node, question.host()));
-        if (tenant.isPresent()) {
-            putOwn(page, sample, tenant.get());
-            putStages(page, sample.figures().withoutStages(), node);
-        } else {
-            Optional<GatewayFlow> gateway = sample.figures().gateway();
-            putRows(page, sample.verdict(), gateway.map(GatewayFlow::balance), gateway.map(GatewayFlow::rates));
-            putStages(page, sample.figures(), node);
+        String tenant = question.viewer().tenant().map(TenantId::value).orElse(null);
+        FlowFigures flow = sample.figures();
+        FlowVerdict verdict = sample.verdict();
+        Optional<Balance> balance = flow.gateway().map(GatewayFlow::balance);
+        Optional<RowRates> rates = flow.gateway().map(GatewayFlow::rates);
+        if (tenant != null) {
+            TenantFlow own = flow.tenants().get(tenant);
+            flow = flow.withoutStages();
+            verdict = sample.tenants().getOrDefault(tenant, sample.unknownTenant());
+            balance = balance.map(_ -> own == null ? Balance.ZERO : own.balance());
+            rates = rates.map(_ -> own == null ? RowRates.ZERO : own.rates());
         }
-        return page.map();
+        long walEnd = flow.wal().map(WalFlow::end).orElse(0L);
+        return new FlowView(
+                node.node(), node.role(), Release.version(), node.state(), node.ready(),
+                sample.time().truncatedTo(ChronoUnit.MILLIS).toString(),
+                started.truncatedTo(ChronoUnit.MILLIS).toString(),
+                new FlowView.Asker(tenant, tenant == null, config.get(AccessSettings.AUTHENTICATION)),
+                has(watch.parts),
+                httpUrl(node, question.host()),
+                new FlowView.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
+                balance.orElse(null),
+                rates.orElse(null),
+                flow.gateway().map(gateway -> doors(gateway, node)).orElse(List.of()),
+                flow.gateway().map(its -> new FlowView.GatewayStage(known(its.load()), its.memoryShare())).orElse(null),
+                flow.wal().map(FlowPage::wal).orElse(null),
+                flow.followers().stream().map(follower -> follower(follower, walEnd)).toList(),
+                flow.storage().map(FlowPage::storage).orElse(null),
+                flow.alarms().entrySet().stream()
+                        .map(alarm -> new FlowView.Standing(
+                                alarm.getKey(), alarm.getValue(), Alarm.ofName(alarm.getKey()).remedy()))
+                        .toList());
     }
 
-    private Map<String, @Nullable Object> has() {
-        return object()
-                .put("gateway", watch.parts.hasGateway())
-                .put("wal", watch.parts.wal().isPresent())
-                .put("storage", watch.parts.hasStorage())
-                .put("batches", facts.hasBatches)
-                .put("kafka", facts.kafkaBrokers.isPresent())
-                .put("letters", facts.hasLetters)
-                .map();
+    private FlowView.Has has(FlowParts parts) {
+        boolean hasWal = parts.wal().isPresent();
+        return new FlowView.Has(parts.hasGateway(), hasWal, parts.hasStorage(), hasWal, kafkaBrokers().isPresent(),
+                parts.hasGateway() || hasWal);
+    }
+
+    private Optional<String> kafkaBrokers() {
+        return config.get(KafkaSettings.KAFKA_BROKERS)
+                .filter(_ -> watch.parts.hasGateway() && config.get(DoorSettings.KAFKA_ENABLED));
     }
 
     /// A door on all interfaces gets the name by which the viewer has reached the admin port.
@@ -109,117 +99,47 @@ public final class FlowPage implements ConsolePage {
         }
         HostPort bound = HostPort.parse(door);
         String host = ALL_INTERFACES.contains(bound.host()) ? viewersHost.replaceAll("^\\[|]$", "") : bound.host();
-        return (facts.hasHttpTls ? "https://" : "http://") + new HostPort(host, bound.port());
+        return (hasHttpTls ? "https://" : "http://") + new HostPort(host, bound.port());
     }
 
-    private static void putOwn(JsonFields page, Sample sample, String tenant) {
-        Optional<TenantFlow> own = Optional.ofNullable(sample.figures().tenants().get(tenant));
-        Optional<GatewayFlow> gateway = sample.figures().gateway();
-        putRows(
-                page,
-                sample.tenants().getOrDefault(tenant, sample.unknownTenant()),
-                gateway.map(_ -> own.map(TenantFlow::balance).orElse(Balance.ZERO)),
-                gateway.map(_ -> own.map(TenantFlow::rates).orElse(RowRates.ZERO)));
-    }
-
-    private static void putRows(
-            JsonFields page, FlowVerdict verdict, Optional<Balance> balance, Optional<RowRates> rates) {
-        page.put("verdict", object()
-                .put("level", verdict.level().label())
-                .put("sentence", verdict.sentence())
-                .put("stage", verdict.stage())
-                .map())
-                .put("balance", orNull(balance, rows -> object().putAll(rows).put("in_flight", rows.inFlight())))
-                .put("rates", orNull(rates, rows -> object()
-                        .put("received", rows.received())
-                        .put("accepted", rows.accepted())
-                        .put("duplicate", rows.duplicate())
-                        .put("rejected", rows.rejected())
-                        .put("refused", rows.refused())));
-    }
-
-    private void putStages(JsonFields page, FlowFigures flow, NodeStatus node) {
-        long end = flow.wal().map(WalFlow::end).orElse(0L);
-        page.put("doors", flow.gateway().map(gateway -> doors(gateway, node)).orElse(List.of()))
-                .put("gateway", orNull(flow.gateway(), gateway -> object()
-                        .put("load", load(gateway.load()))
-                        .put("memory_share", gateway.memoryShare())))
-                .put("wal", orNull(flow.wal(), FlowPage::wal))
-                .put("followers", flow.followers().stream().map(follower -> follower(follower, end).map()).toList())
-                .put("storage", orNull(flow.storage(), FlowPage::storage))
-                .put("alarms", flow.alarms().entrySet().stream()
-                        .map(alarm -> object()
-                                .put("name", alarm.getKey())
-                                .put("detail", alarm.getValue())
-                                .put("remedy", Alarm.ofName(alarm.getKey()).remedy())
-                                .map())
-                        .toList());
-    }
-
-    private List<Map<String, @Nullable Object>> doors(GatewayFlow gateway, NodeStatus node) {
+    private List<FlowView.DoorStage> doors(GatewayFlow gateway, NodeStatus node) {
         Map<String, @Nullable String> addresses = new LinkedHashMap<>();
         addresses.put("grpc", node.doors().get("grpc"));
         addresses.put("http", node.doors().get("http"));
         // Exporters send Arrow to the gRPC door. The door `bulk` of the ready line is that for gateways.
         addresses.put("bulk", gateway.doors().containsKey("bulk") ? node.doors().get("grpc") : null);
-        addresses.put("kafka", facts.kafkaBrokers.orElse(null));
+        addresses.put("kafka", kafkaBrokers().orElse(null));
         addresses.values().removeIf(Objects::isNull);
-        List<Map<String, @Nullable Object>> doors = new ArrayList<>();
+        List<FlowView.DoorStage> doors = new ArrayList<>();
         addresses.forEach((name, address) -> {
             DoorFlow door = gateway.doors().getOrDefault(name, new DoorFlow(0, 0));
-            doors.add(object()
-                    .put("name", name)
-                    .put("address", address)
-                    .put("rows_per_second", door.rowsPerSecond())
-                    .put("bytes_per_second", door.bytesPerSecond())
-                    .map());
+            doors.add(new FlowView.DoorStage(name, address, door.rowsPerSecond(), door.bytesPerSecond()));
         });
         return doors;
     }
 
-    private static JsonFields wal(WalFlow wal) {
-        return object()
-                .put("load", load(wal.load()))
-                .put("rows_per_second", wal.rowsPerSecond())
-                .put("used_bytes", wal.usedBytes())
-                .put("max_bytes", wal.maxBytes())
-                .put("oldest", wal.oldest())
-                .put("end", wal.end())
-                .put("seconds_until_full", wal.secondsUntilFull());
+    private static FlowView.WalStage wal(WalFlow wal) {
+        return new FlowView.WalStage(known(wal.load()), wal.rowsPerSecond(), wal.usedBytes(), wal.maxBytes(),
+                wal.oldest(), wal.end(), known(wal.secondsUntilFull()));
     }
 
-    private static JsonFields follower(FollowerFlow follower, long walEnd) {
-        return object()
-                .put("name", follower.part().name())
-                .put("kind", follower.part().kind())
-                .put("target", follower.part().target())
-                .put("load", load(follower.load()))
-                .put("failing", follower.failure().isPresent())
-                .put("position", walEnd - follower.lagBytes())
-                .put("lag_bytes", follower.lagBytes())
-                .put("lag_rows", follower.lagRows())
-                .put("age_seconds", follower.ageSeconds())
-                .put("rows_per_second", follower.rowsPerSecond())
-                .put("seconds_to_catch_up", follower.secondsToCatchUp());
+    private static FlowView.FollowerStage follower(FollowerFlow follower, long walEnd) {
+        return new FlowView.FollowerStage(
+                follower.part().name(), follower.part().kind(), follower.part().target(), known(follower.load()),
+                follower.failure().isPresent(), walEnd - follower.lagBytes(), follower.lagBytes(), follower.lagRows(),
+                follower.ageSeconds(), follower.rowsPerSecond(), known(follower.secondsToCatchUp()));
     }
 
-    private static JsonFields storage(StorageFlow storage) {
-        return object()
-                .put("load", load(storage.load()))
-                .put("rows_per_second", storage.rowsPerSecond())
-                .put("pending_rows", storage.pendingRows())
-                .put("bytes", storage.bytes())
-                .put("free_bytes", storage.freeBytes());
+    private static FlowView.StorageStage storage(StorageFlow storage) {
+        return new FlowView.StorageStage(known(storage.load()), storage.rowsPerSecond(), storage.pendingRows(),
+                storage.bytes(), storage.freeBytes());
     }
 
-    private static @Nullable Map<String, @Nullable Object> load(Load load) {
-        return load.equals(Load.UNKNOWN)
-                ? null
-                : object().put("busy", load.busy()).put("idle", load.idle()).put("blocked", load.blocked()).map();
+    private static @Nullable Load known(Load load) {
+        return load.equals(Load.UNKNOWN) ? null : load;
     }
 
-    private static <T> @Nullable Map<String, @Nullable Object> orNull(
-            Optional<T> value, Function<T, JsonFields> fields) {
-        return value.isPresent() ? fields.apply(value.get()).map() : null;
+    private static @Nullable Double known(OptionalDouble seconds) {
+        return seconds.isPresent() ? seconds.getAsDouble() : null;
     }
 }

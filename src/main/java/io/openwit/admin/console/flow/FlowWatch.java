@@ -2,11 +2,12 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MemberState;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// Samples the metrics once a second, and keeps the latest figures, their verdicts and an hour of history. Viewers only
 /// read what it has kept, so their number does not change its cost.
 ///
-/// One thread steps it, and any thread may read it.
-public final class FlowWatch implements Stepper {
+/// One thread steps its [#job], and any thread may read it.
+public final class FlowWatch {
     /// A follower with a younger backlog only waits for its next round.
     public static final double BEHIND_SECONDS = 2;
 
@@ -53,7 +54,6 @@ public final class FlowWatch implements Stepper {
     private final Map<String, SteadyVerdict> ofTenants = new HashMap<>();
     private final CountDownLatch hasSampled = new CountDownLatch(1);
     private volatile @Nullable Sample latest;
-    private long dueNanos;
 
     /// @param nanos by the monotonic clock; `time` is the same moment
     /// @param unknownTenant the verdict for a tenant that is not in `tenants`
@@ -71,16 +71,14 @@ public final class FlowWatch implements Stepper {
         this.clocks = clocks;
         meter = new FlowMeter(parts, telemetry);
         alarms = new SampledAlarms(clocks, telemetry.alarms());
-        dueNanos = clocks.monotonicNanos();
     }
 
-    @Override
-    public boolean step() {
+    public Job job() {
+        return Job.every(Duration.ofNanos(SAMPLE_NANOS), clocks, this::sample);
+    }
+
+    private void sample() {
         long now = clocks.monotonicNanos();
-        if (now - dueNanos < 0) {
-            return false;
-        }
-        dueNanos = now + SAMPLE_NANOS;
         FlowFigures figures = meter.read(now, state.get());
         alarms.look(figures);
         remember(now, figures);
@@ -97,12 +95,6 @@ public final class FlowWatch implements Stepper {
                 verdicts,
                 ofUnknownTenant.next(TenantVerdicts.of(Optional.empty(), figures)));
         hasSampled.countDown();
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        clocks.pause(Math.clamp(dueNanos - clocks.monotonicNanos(), 0, maxNanos));
     }
 
     /// Waits for the first sample.

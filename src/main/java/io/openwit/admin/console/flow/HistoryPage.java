@@ -1,13 +1,14 @@
 package io.openwit.admin.console.flow;
 
-import static io.openwit.admin.console.flow.JsonFields.object;
-
-import io.openwit.admin.ConsolePage;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.Question;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
 import io.openwit.admin.console.flow.FlowWatch.Sample;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,15 +18,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// `/api/flow/history`: the last hour. A tenant's token gets its own rates and no backlog.
-public final class HistoryPage implements ConsolePage {
-    private final FlowWatch watch;
-
-    public HistoryPage(FlowWatch watch) {
-        this.watch = watch;
-    }
+public record HistoryPage(FlowWatch watch) implements AdminRoute {
+    /// The rates are null without a gateway.
+    private record Hour(
+            List<Long> time, @Nullable List<Double> accepted, @Nullable List<Double> duplicate,
+            @Nullable List<Double> rejected, @Nullable List<Double> refused, Map<String, List<Long>> backlogRows) {}
 
     @Override
-    public Map<String, @Nullable Object> answer(Question question) throws IOException {
+    public Record answer(Question question) throws IOException {
         Sample now = watch.latest();
         Optional<String> tenant = question.viewer().tenant().map(TenantId::value);
         List<SeriesId> rates = watch.parts.hasGateway()
@@ -37,18 +37,18 @@ public final class HistoryPage implements ConsolePage {
         Excerpt hour = (tenant.isEmpty() ? watch.history : watch.tenantHistory)
                 .read(Stream.concat(rates.stream(), backlogs.stream()).toList());
         // The times count back from the latest sample, so that they ascend also after a jump of the wall clock.
-        JsonFields page = object().put("time", hour.times().stream()
-                .map(nanos -> now.time().plusNanos(nanos - now.nanos()).getEpochSecond())
-                .toList());
-        FlowWatch.RATES.forEach(name -> page.put(name, (Object) null));
-        rates.forEach(key -> page.put(key.name(), values(hour, key)));
-        JsonFields backlogRows = object();
-        backlogs.forEach(key -> backlogRows.put(key.name(), values(hour, key).stream().map(Math::round).toList()));
-        return page.put("backlog_rows", backlogRows.map()).map();
+        List<Long> times =
+                hour.times().stream().map(nanos -> now.time().plusNanos(nanos - now.nanos()).getEpochSecond()).toList();
+        Map<String, List<Double>> rate = new HashMap<>();
+        rates.forEach(key -> rate.put(key.name(), values(hour, key)));
+        Map<String, List<Long>> rows = new LinkedHashMap<>();
+        backlogs.forEach(key -> rows.put(key.name(), values(hour, key).stream().map(Math::round).toList()));
+        return new Hour(
+                times, rate.get("accepted"), rate.get("duplicate"), rate.get("rejected"), rate.get("refused"), rows);
     }
 
     private static List<Double> values(Excerpt hour, SeriesId key) {
         float[] values = Objects.requireNonNull(hour.series().get(key));
-        return IntStream.range(0, values.length).mapToObj(point -> JsonFields.rounded(values[point])).toList();
+        return IntStream.range(0, values.length).mapToObj(point -> (double) values[point]).toList();
     }
 }

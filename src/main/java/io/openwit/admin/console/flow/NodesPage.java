@@ -1,30 +1,35 @@
 package io.openwit.admin.console.flow;
 
-import static io.openwit.admin.console.flow.JsonFields.object;
-
-import io.openwit.admin.ConsolePage;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.Question;
 import io.openwit.base.model.Clocks;
 import io.openwit.follower.metastore.NodeBacklogs.NodeBacklog;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// `/api/flow/nodes`: the backlogs of the other ingest nodes. All viewers share one answer of Postgres, or its failure,
 /// for a few seconds.
-public final class NodesPage implements ConsolePage {
+public final class NodesPage implements AdminRoute {
     static final long KEPT_NANOS = 3_000_000_000L;
 
     private final Source source;
     private final Clocks clocks;
-    private final ReentrantLock asking = new ReentrantLock();
 
-    /// These three are guarded by [#asking].
+    /// These three are guarded by `this`.
     private List<NodeBacklog> nodes = List.of();
 
     private @Nullable IOException failure;
     private long staleNanos;
+
+    public record Nodes(List<Other> nodes) {}
+
+    public record Other(String node, String asOf, Extent wal, List<Lag> followers) {}
+
+    /// @param oldest null, because Postgres does not know which segments the node has recycled
+    record Extent(@Nullable Long oldest, long end) {}
+
+    public record Lag(String name, long lagBytes, @Nullable Long lagRows, double ageSeconds) {}
 
     /// Asks Postgres.
     @FunctionalInterface
@@ -39,49 +44,25 @@ public final class NodesPage implements ConsolePage {
     }
 
     @Override
-    public Map<String, @Nullable Object> answer(Question question) throws IOException {
-        return object().put("nodes", nodes().stream().map(NodesPage::node).toList()).map();
-    }
-
-    private List<NodeBacklog> nodes() throws IOException {
-        asking.lock();
-        try {
-            if (clocks.monotonicNanos() - staleNanos >= 0) {
-                ask();
+    public synchronized Nodes answer(Question question) throws IOException {
+        if (clocks.monotonicNanos() - staleNanos >= 0) {
+            try {
+                nodes = source.read();
+                failure = null;
+            } catch (IOException e) {
+                failure = e;
             }
-            if (failure != null) {
-                throw new IOException(failure.getMessage(), failure);
-            }
-            return nodes;
-        } finally {
-            asking.unlock();
+            staleNanos = clocks.monotonicNanos() + KEPT_NANOS;
         }
+        if (failure != null) {
+            throw new IOException(failure.getMessage(), failure);
+        }
+        return new Nodes(nodes.stream().map(NodesPage::node).toList());
     }
 
-    private void ask() {
-        try {
-            nodes = source.read();
-            failure = null;
-        } catch (IOException e) {
-            failure = e;
-        }
-        staleNanos = clocks.monotonicNanos() + KEPT_NANOS;
-    }
-
-    private static Map<String, @Nullable Object> node(NodeBacklog node) {
-        return object()
-                .put("node", node.node())
-                .put("as_of", node.asOf())
-                // Postgres does not know which segments the node has recycled.
-                .put("wal", object().put("oldest", (Object) null).put("end", node.end()).map())
-                .put("followers", node.followers().stream()
-                        .map(follower -> object()
-                                .put("name", follower.name())
-                                .put("lag_bytes", follower.bytes())
-                                .put("lag_rows", follower.rows())
-                                .put("age_seconds", follower.age().toMillis() / 1e3)
-                                .map())
-                        .toList())
-                .map();
+    private static Other node(NodeBacklog node) {
+        return new Other(node.node(), node.asOf().toString(), new Extent(null, node.end()), node.followers().stream()
+                .map(its -> new Lag(its.name(), its.bytes(), its.rows(), its.age().toMillis() / 1e3))
+                .toList());
     }
 }

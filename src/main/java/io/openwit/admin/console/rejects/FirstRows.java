@@ -11,14 +11,12 @@ import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Collects the first rows of a dry run on a letter. Not thread-safe.
 final class FirstRows implements Consumer<SealedRows> {
     private final LetterContent letter;
-    private final List<Map<String, @Nullable Object>> rows = new ArrayList<>();
+    private final List<ShownRow.Fields> rows = new ArrayList<>();
 
     FirstRows(LetterContent letter) {
         this.letter = letter;
@@ -34,7 +32,7 @@ final class FirstRows implements Consumer<SealedRows> {
     /// The rows that the dry run would store; none if it refuses the request as a whole.
     ///
     /// @throws IOException the dry run has not judged the request
-    List<Map<String, @Nullable Object>> after(Outcome outcome) throws IOException {
+    List<ShownRow.Fields> after(Outcome outcome) throws IOException {
         return switch (outcome) {
             case Accepted _ -> rows;
             case Rejected _ -> List.of();

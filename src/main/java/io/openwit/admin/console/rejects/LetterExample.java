@@ -3,6 +3,7 @@ package io.openwit.admin.console.rejects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.api.LetterContent;
+import io.openwit.admin.console.ShownRow;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
@@ -22,9 +23,7 @@ import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -40,26 +39,28 @@ final class LetterExample {
 
     private LetterExample() {}
 
-    /// The fields `rows` and `text`.
-    static Map<String, @Nullable Object> of(LetterContent letter, Config config, DryRun dryRun) throws IOException {
+    record Page(String reason, boolean canTry, List<ShownRow.Fields> rows, @Nullable String text) {}
+
+    static Page of(LetterContent letter, boolean canTry, Config config, DryRun dryRun) throws IOException {
         VisibleInput input = visible(letter, config);
         byte[] value = input.value();
         if (input.signal().isEmpty() || value.length == 0) {
-            return fields(List.of(), beginning(value, value.length));
+            return new Page(letter.reason(), canTry, List.of(), beginning(value, value.length));
         }
         Signal signal = input.signal().get();
         if (value.length > DryRun.MAX_BYTES) {
-            return fields(List.of(), json(signal, value));
+            return new Page(letter.reason(), canTry, List.of(), json(signal, value));
         }
         Caller caller = new Caller(tenantOf(letter), "console", Set.of(signal));
         FirstRows rows = new FirstRows(letter);
         Outcome outcome = dryRun.withoutRules()
                 .run(caller, signal, Encoding.PROTOBUF, value, value.length, rows, DryRun.Result::outcome);
         if (outcome instanceof Unavailable) {
-            return fields(List.of(), json(signal, value)); // OpenWit fails on this request again
+            // OpenWit fails on this request again.
+            return new Page(letter.reason(), canTry, List.of(), json(signal, value));
         }
         boolean hasAllRows = outcome instanceof Accepted accepted && accepted.rows() > 0 && accepted.rejected() == 0;
-        return fields(rows.after(outcome), hasAllRows ? null : json(signal, value));
+        return new Page(letter.reason(), canTry, rows.after(outcome), hasAllRows ? null : json(signal, value));
     }
 
     static TenantId tenantOf(LetterContent letter) {
@@ -102,13 +103,5 @@ final class LetterExample {
     /// Logs have line breaks, tabs and the escapes of colour codes, but no other control characters.
     private static boolean isBinary(int character) {
         return character < ' ' && "\n\r\t\u001b".indexOf(character) < 0;
-    }
-
-    private static Map<String, @Nullable Object> fields(
-            List<Map<String, @Nullable Object>> rows, @Nullable String text) {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("rows", rows);
-        fields.put("text", text);
-        return fields;
     }
 }

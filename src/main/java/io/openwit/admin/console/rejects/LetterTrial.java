@@ -1,6 +1,7 @@
 package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.api.LetterContent;
+import io.openwit.admin.console.ShownRow;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Outcome.Accepted;
@@ -11,18 +12,17 @@ import io.openwit.config.rules.RuleSections;
 import io.openwit.gateway.DryRun;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Shows what a redrive of one dead letter would store if the node had the rules of a draft.
 final class LetterTrial {
     /// An answer names only the first mistakes of a draft.
     private static final int MAX_MISTAKES = 5;
+
+    record Page(long accepted, long rejected, List<String> notes, List<ShownRow.Fields> rows) {}
 
     private LetterTrial() {}
 
@@ -43,8 +43,7 @@ final class LetterTrial {
     ///
     /// @param present the node's configuration, with the rules that are in force
     /// @throws IllegalArgumentException the draft has a mistake, or the letter has an [#obstacle]
-    static Map<String, @Nullable Object> of(LetterContent letter, String draft, Config present, DryRun dryRun)
-            throws IOException {
+    static Page of(LetterContent letter, String draft, Config present, DryRun dryRun) throws IOException {
         Optional<String> obstacle = obstacle(letter);
         if (obstacle.isPresent()) {
             throw new IllegalArgumentException("no rules can be tried: " + obstacle.get());
@@ -65,12 +64,10 @@ final class LetterTrial {
         present.differences(drafted).stream()
                 .filter(key -> !RuleSections.isReloaded(key))
                 .forEach(key -> notes.add("A change of `" + key + "` takes effect after a restart."));
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("accepted", result.outcome() instanceof Accepted accepted ? accepted.rows() : 0);
-        fields.put("rejected", result.outcome() instanceof Accepted accepted ? accepted.rejected() : 0);
-        fields.put("notes", notes);
-        fields.put("rows", rows.after(result.outcome()));
-        return fields;
+        List<ShownRow.Fields> shown = rows.after(result.outcome());
+        return result.outcome() instanceof Accepted accepted
+                ? new Page(accepted.rows(), accepted.rejected(), notes, shown)
+                : new Page(0, 0, notes, shown);
     }
 
     private static Config read(String draft, Config present) {

@@ -1,8 +1,9 @@
 package io.openwit.admin.console.rejects;
 
-import io.openwit.admin.ConsolePage;
-import io.openwit.admin.ConsolePage.Question;
-import io.openwit.admin.ConsolePage.UnknownException;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.Question;
+import io.openwit.admin.RouteException;
 import io.openwit.admin.api.KeptLetters;
 import io.openwit.admin.api.LetterContent;
 import io.openwit.admin.api.LetterGroups;
@@ -14,13 +15,10 @@ import io.openwit.gateway.DryRun;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// The paths behind the console's view of rejects. Thread-safe.
 public final class RejectPages {
@@ -36,7 +34,7 @@ public final class RejectPages {
 
     @FunctionalInterface
     private interface LetterPage {
-        Map<String, @Nullable Object> of(LetterContent letter) throws IOException;
+        Record of(LetterContent letter) throws IOException;
     }
 
     /// @param config its `drop` and `hash` apply to examples for as long as the node has no gateway
@@ -46,47 +44,33 @@ public final class RejectPages {
         rules = new Rules(own, () -> config, false);
     }
 
-    /// Uses the rules of the node's gateway from here on.
-    ///
-    /// @param config returns the configuration with the rules that are in force
-    public void follow(DryRun dryRun, Supplier<Config> config) {
-        rules = new Rules(dryRun, config, true);
-    }
-
-    public ConsolePage groups() {
-        return question -> {
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.LETTER_GROUPS, question -> {
             LetterGroups groups = new LetterGroups();
             for (KeptLetters kind : kinds) {
                 kind.count(question.viewer(), groups);
             }
-            return groups.fields();
-        };
-    }
-
-    public ConsolePage example() {
-        return question -> withLetter(question, letter -> {
-            Rules present = rules;
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("reason", letter.reason());
-            fields.put("can_try", present.areOfGateway() && LetterTrial.obstacle(letter).isEmpty());
-            fields.putAll(LetterExample.of(letter, present.config().get(), present.dryRun()));
-            return fields;
+            return groups.page();
         });
-    }
-
-    public ConsolePage rules() {
-        return _ -> Map.<String, @Nullable Object>of("yaml", RuleYaml.of(rules.config().get()));
-    }
-
-    public ConsolePage trial() {
-        return question -> withLetter(question, letter -> {
+        routes.add(AdminPath.LETTER_EXAMPLE, question -> withLetter(question, letter -> {
             Rules present = rules;
-            return LetterTrial.of(letter, question.body(), present.config().get(), present.dryRun());
-        });
+            boolean canTry = present.areOfGateway() && LetterTrial.obstacle(letter).isEmpty();
+            return LetterExample.of(letter, canTry, present.config().get(), present.dryRun());
+        }));
     }
 
-    private Map<String, @Nullable Object> withLetter(Question question, LetterPage page)
-            throws IOException, UnknownException {
+    /// Uses the rules of the node's gateway from here on, and adds the paths about them.
+    ///
+    /// @param config returns the configuration with the rules that are in force
+    public void follow(DryRun dryRun, Supplier<Config> config, AdminServer routes) {
+        record InForce(String yaml) {}
+        rules = new Rules(dryRun, config, true);
+        routes.add(AdminPath.RULES, _ -> new InForce(RuleYaml.of(config.get())));
+        routes.add(AdminPath.TRY_RULES, question -> withLetter(
+                question, letter -> LetterTrial.of(letter, question.body(), config.get(), dryRun)));
+    }
+
+    private Record withLetter(Question question, LetterPage page) throws IOException, RouteException {
         String id = question.parameter("letter")
                 .orElseThrow(() -> new IllegalArgumentException("name the dead letter: ?letter=ID"));
         looking.acquireUninterruptibly();
@@ -100,6 +84,6 @@ public final class RejectPages {
         } finally {
             looking.release();
         }
-        throw new UnknownException("no dead letter " + id);
+        throw RouteException.unknown("no dead letter " + id);
     }
 }

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.admin.ConsolePage.Question;
+import io.openwit.admin.Question;
 import io.openwit.admin.console.ShownRow.Length;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;

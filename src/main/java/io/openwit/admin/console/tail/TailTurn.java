@@ -14,7 +14,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +47,7 @@ final class TailTurn implements WalLook.Visitor {
 
     /// The selected batches that have not been opened, the oldest first. The budget limits their number.
     private final Deque<Seen> waiting = new ArrayDeque<>();
-    private final List<Map<String, @Nullable Object>> rows = new ArrayList<>();
+    private final List<Object> rows = new ArrayList<>();
     private Place from = Place.at(0);
     private int maxRows;
     private long answerBytes;
@@ -98,23 +97,9 @@ final class TailTurn implements WalLook.Visitor {
         return next;
     }
 
-    /// The oldest first.
-    List<Map<String, @Nullable Object>> rows() {
-        return isNewestFirst ? rows.reversed() : rows;
-    }
-
-    long skippedRows() {
-        return skippedRows;
-    }
-
-    /// Whether a part of the WAL was passed over whose rows are not in [#skippedRows].
-    boolean hasSkippedUncounted() {
-        return hasSkippedUncounted;
-    }
-
-    /// Whether rows may wait for the next call.
-    boolean hasMore() {
-        return hasMore;
+    TailPage.Rows page(String cursor) {
+        return new TailPage.Rows(
+                cursor, skippedRows, hasSkippedUncounted, hasMore, isNewestFirst ? rows.reversed() : rows);
     }
 
     // --- the walk over heads
@@ -224,7 +209,7 @@ final class TailTurn implements WalLook.Visitor {
                 .and(asked.grep().map(text -> new TextSearch(text, budget).in(opened)).orElse(all));
     }
 
-    private void add(Map<String, @Nullable Object> row, int textBytes) {
+    private void add(Record row, int textBytes) {
         rows.add(row);
         answerBytes += ROW_BYTES + textBytes;
         budget.chargeShown(textBytes);

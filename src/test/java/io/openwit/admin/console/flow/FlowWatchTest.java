@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.admin.ConsolePage;
-import io.openwit.admin.ConsolePage.Question;
+import io.openwit.admin.AdminRoute;
 import io.openwit.admin.NodeStatus;
+import io.openwit.admin.PageFields;
+import io.openwit.admin.Question;
+import io.openwit.admin.Viewer;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
+import io.openwit.base.job.Job;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
@@ -17,6 +21,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.config.ConfigReader;
 import io.openwit.follower.FollowerPart;
 import io.openwit.follower.output.StorageFollowing;
 import io.openwit.gateway.limits.Quota;
@@ -43,11 +48,14 @@ class FlowWatchTest {
                     true, Optional.empty(), List.of(HANDOFF), false,
                     () -> Map.of(ACME, new Quota(Quota.UNLIMITED, 500, 2, 7)), _ -> 3),
             () -> MemberState.READY, clocks, telemetry);
-    private final FlowPage flow = new FlowPage(
-            watch,
-            new FlowPage.Facts("1", Instant.EPOCH, true, Optional.empty(), false, true, false),
-            () -> new NodeStatus(
-                    true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true));
+    private final Job sampling = watch.job();
+    private final FlowPage flow;
+
+    FlowWatchTest() throws ConfigException {
+        Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
+        flow = new FlowPage(watch, config, Instant.EPOCH, false, () -> new NodeStatus(
+                true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()));
+    }
 
     private void accept(TenantId tenant, int rows) {
         metrics.balances.account(tenant).received(Signal.LOGS, "http", rows);
@@ -58,12 +66,13 @@ class FlowWatchTest {
         for (int second = 0; second < seconds; second++) {
             each.run();
             clocks.passSeconds(1);
-            watch.step();
+            sampling.step();
         }
     }
 
-    private static Map<String, Object> ask(ConsolePage page, TenantId tenant) throws Exception {
-        return page.answer(new Question(new Viewer(Optional.ofNullable(tenant)), Map.of(), "", "[::1]"));
+    private static Map<String, Object> ask(AdminRoute page, TenantId tenant) throws Exception {
+        Viewer viewer = new Viewer(Optional.ofNullable(tenant));
+        return PageFields.of(page.answer(new Question(viewer, "", Map.of(), "", "[::1]", "")));
     }
 
     @Test
@@ -134,9 +143,9 @@ class FlowWatchTest {
         metrics.sample(refreshes::incrementAndGet);
         seconds(1, () -> accept(ACME, 1));
 
-        for (ConsolePage page : List.of(flow, new HistoryPage(watch), new TenantsPage(watch))) {
+        for (AdminRoute page : List.of(flow, new HistoryPage(watch), new TenantsPage(watch))) {
             ask(page, null);
-            watch.step();
+            sampling.step();
         }
 
         assertThat(refreshes).hasValue(1);

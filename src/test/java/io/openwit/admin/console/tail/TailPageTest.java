@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.AdminApi.Viewer;
-import io.openwit.admin.ConsolePage.Question;
+import io.openwit.admin.PageFields;
+import io.openwit.admin.Question;
+import io.openwit.admin.Viewer;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
@@ -21,7 +22,6 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
-import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,7 +74,7 @@ class TailPageTest {
     private Map<String, Object> answer;
 
     @BeforeEach
-    void open() throws IOException {
+    void open() throws Exception {
         WalConfig config =
                 new WalConfig(dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5));
         wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
@@ -82,16 +82,16 @@ class TailPageTest {
     }
 
     @AfterEach
-    void letGo() throws IOException {
+    void letGo() throws Exception {
         disk.crash();
     }
 
-    private void append(Batch batch, long... duplicates) throws IOException {
+    private void append(Batch batch, long... duplicates) throws Exception {
         int count = duplicates.length == 0 ? 0 : Long.bitCount(duplicates[0]);
         wal.append(wal.stamp(), List.of(new Wal.Entry(batch.header(), duplicates, count, batch.rows())));
     }
 
-    private void accept(TenantId tenant, String... texts) throws IOException {
+    private void accept(TenantId tenant, String... texts) throws Exception {
         append(TestBatches.logs(tenant, texts));
         wal.force();
     }
@@ -101,17 +101,19 @@ class TailPageTest {
     }
 
     /// Calls the page with the last cursor, and returns the texts of the rows.
-    private List<Object> look(String... parameters) throws IOException {
+    private List<Object> look(String... parameters) throws Exception {
         Map<String, String> asked = new HashMap<>(Map.of("after", cursor));
         for (String parameter : parameters) {
             asked.put(parameter.split("=")[0], parameter.split("=")[1]);
         }
-        answer = page.answer(new Question(viewer, asked, "", "localhost"));
+        Map<String, List<String>> query = new HashMap<>();
+        asked.forEach((name, value) -> query.put(name, List.of(value)));
+        answer = PageFields.of(page.answer(new Question(viewer, "", query, "", "localhost", "")));
         cursor = (String) answer.get("cursor");
         return shown("text");
     }
 
-    private List<Object> latest(String... parameters) throws IOException {
+    private List<Object> latest(String... parameters) throws Exception {
         cursor = "";
         return look(parameters);
     }
@@ -121,10 +123,10 @@ class TailPageTest {
     }
 
     @Test
-    void aViewerGetsTheLatestRowsAndThenEachForcedRowOnce() throws IOException {
+    void aViewerGetsTheLatestRowsAndThenEachForcedRowOnce() throws Exception {
         accept(ACME, numbered(0, 30));
         assertThat(look()).containsExactly((Object[]) numbered(10, 30));
-        assertThat(answer).containsEntry("skipped_rows", 0L);
+        assertThat(answer).containsEntry("skipped_rows", 0);
 
         append(TestBatches.logs(ACME, "a", "b"));
         assertThat(look()).isEmpty();
@@ -135,18 +137,18 @@ class TailPageTest {
     }
 
     @Test
-    void thePageGetsTheNewestRowsAndTheCountOfTheOthers() throws IOException {
+    void thePageGetsTheNewestRowsAndTheCountOfTheOthers() throws Exception {
         look();
         accept(ACME, numbered(0, 100));
         accept(ACME, numbered(100, 200));
         accept(ACME, "last");
 
         assertThat(look("limit=3")).containsExactly("row 198", "row 199", "last");
-        assertThat(answer).containsEntry("skipped_rows", 198L).containsEntry("skipped_uncounted", false);
+        assertThat(answer).containsEntry("skipped_rows", 198).containsEntry("skipped_uncounted", false);
     }
 
     @Test
-    void aProgramGetsEveryRowOverSegmentsAndARestart() throws IOException {
+    void aProgramGetsEveryRowOverSegmentsAndARestart() throws Exception {
         look();
         for (int batch = 0; batch < 200; batch++) {
             accept(ACME, numbered(batch * 10, batch * 10 + 10));
@@ -158,14 +160,14 @@ class TailPageTest {
 
         do {
             seen.addAll(look("every=true", "limit=333"));
-            assertThat(answer).containsEntry("skipped_rows", 0L).containsEntry("skipped_uncounted", false);
+            assertThat(answer).containsEntry("skipped_rows", 0).containsEntry("skipped_uncounted", false);
         } while (answer.get("more").equals(true));
 
         assertThat(seen).isEqualTo(List.of(numbered(0, 2001)));
     }
 
     @Test
-    void aProgramThatLagsTooFarSkipsTheOldestRows() throws IOException {
+    void aProgramThatLagsTooFarSkipsTheOldestRows() throws Exception {
         look();
         Batch large = TestBatches.logs(ACME, numbered(0, 5_000));
         for (int rows = 0; rows < TailTurn.MAX_LAG_ROWS + 10_000; rows += 5_000) {
@@ -174,11 +176,11 @@ class TailPageTest {
         }
 
         assertThat(look("every=true", "limit=1")).containsExactly("row 0");
-        assertThat(answer).containsEntry("skipped_rows", 10_000L).containsEntry("more", true);
+        assertThat(answer).containsEntry("skipped_rows", 10_000).containsEntry("more", true);
     }
 
     @Test
-    void recycledRowsAreCountedAndAViewerKeepsNoSegment() throws IOException {
+    void recycledRowsAreCountedAndAViewerKeepsNoSegment() throws Exception {
         Follower follower = wal.follower("handoff", true);
         look();
         for (int batch = 0; batch < 300; batch++) {
@@ -196,12 +198,12 @@ class TailPageTest {
 
         assertThat(wal.oldest().bytes()).isPositive();
         assertThat(shown).isBetween(1, 299);
-        assertThat(answer).containsEntry("skipped_rows", 300L - shown).containsEntry("skipped_uncounted", false);
+        assertThat(answer).containsEntry("skipped_rows", 300 - shown).containsEntry("skipped_uncounted", false);
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
     @Test
-    void duplicatesAreMarkedAlsoIfTheWalHasOnlyTheirHead() throws IOException {
+    void duplicatesAreMarkedAlsoIfTheWalHasOnlyTheirHead() throws Exception {
         look();
         append(TestBatches.logs(ACME, "new", "again"), 0b10);
         append(TestBatches.logs(ACME, "new", "again"), 0b11);
@@ -212,7 +214,7 @@ class TailPageTest {
     }
 
     @Test
-    void filtersChooseByServiceSignalAndText() throws IOException {
+    void filtersChooseByServiceSignalAndText() throws Exception {
         append(TestBatches.ofService("cart", "Disk FULL", "fine", "a.c"));
         append(TestBatches.ofService("shop", "disk full too", "abc"));
         append(TestBatches.of(Signal.TRACES, ACME, "span"));
@@ -228,7 +230,7 @@ class TailPageTest {
     }
 
     @Test
-    void aTenantSeesAndCountsOnlyItsOwnRowsBesideAFlood() throws IOException {
+    void aTenantSeesAndCountsOnlyItsOwnRowsBesideAFlood() throws Exception {
         viewer = new Viewer(Optional.of(QUIET));
         look();
         accept(QUIET, "mine");
@@ -237,12 +239,12 @@ class TailPageTest {
         }
 
         assertThat(look("limit=5")).containsExactly("mine");
-        assertThat(answer).containsEntry("skipped_rows", 0L);
+        assertThat(answer).containsEntry("skipped_rows", 0);
         assertThatIllegalArgumentException().isThrownBy(() -> look("tenant=acme"));
     }
 
     @Test
-    void rowsOfAnErasedTenantAreNeitherShownNorCounted() throws IOException {
+    void rowsOfAnErasedTenantAreNeitherShownNorCounted() throws Exception {
         look();
         accept(ACME, "secret");
         accept(QUIET, "stays");
@@ -250,11 +252,11 @@ class TailPageTest {
                 (_, _, arguments) -> arguments[0].equals(ACME) && arguments[1] instanceof BatchId));
 
         assertThat(look()).containsExactly("stays");
-        assertThat(answer).containsEntry("skipped_rows", 0L);
+        assertThat(answer).containsEntry("skipped_rows", 0);
     }
 
     @Test
-    void aForeignCursorBeginsAnewAndMalformedParametersAreRefused() throws IOException {
+    void aForeignCursorBeginsAnewAndMalformedParametersAreRefused() throws Exception {
         accept(ACME, "latest");
         cursor = new TailCursors(KEY, new NodeId("n2")).write(TailCursors.Place.at(wal.durable().bytes()));
         assertThat(look()).containsExactly("latest");
@@ -269,7 +271,7 @@ class TailPageTest {
     }
 
     @Test
-    void longTextsAreCutUnlessTheViewerWantsThemWhole() throws IOException {
+    void longTextsAreCutUnlessTheViewerWantsThemWhole() throws Exception {
         String text = "x".repeat(50_000);
         accept(ACME, text);
 

@@ -8,7 +8,8 @@ import static io.openwit.follower.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.admin.AdminApi.Viewer;
+import io.openwit.admin.PageFields;
+import io.openwit.admin.Viewer;
 import io.openwit.admin.api.LetterPrinter;
 import io.openwit.admin.api.RefusedBatches;
 import io.openwit.base.deadletter.BatchLetter;
@@ -28,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -144,8 +144,8 @@ class OtlpRedriveTest {
         Viewer other = new Viewer(Optional.of(new TenantId("other")));
         String id = output.letters.all().getFirst().batch().toString();
 
-        assertThat(kind.newest(owner, 10)).singleElement().isInstanceOfSatisfying(
-                Map.class, fields -> assertThat(fields.get("output")).isEqualTo("out"));
+        assertThat(kind.newest(owner, 10)).singleElement().satisfies(
+                letter -> assertThat(PageFields.of(letter).get("output")).isEqualTo("out"));
         assertThat(List.of(id, id + "@out")).allMatch(name -> kind.has(name, owner) && !kind.has(name, other));
         assertThat(kind.has(id + "@another", owner)).isFalse();
         assertThat(kind.newest(other, 10)).isEmpty();

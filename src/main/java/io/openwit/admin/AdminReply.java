@@ -1,0 +1,86 @@
+package io.openwit.admin;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/// The answer to one request. Not thread-safe.
+final class AdminReply {
+    /// A streamed answer holds back its first bytes, so that a failure soon after its start gets another status.
+    static final int HELD_BYTES = 1 << 16;
+
+    private final Response response;
+    private final Callback callback;
+
+    AdminReply(Response response, Callback callback) {
+        this.response = response;
+        this.callback = callback;
+    }
+
+    /// Sends what a [AdminRoute] has returned.
+    void send(Record answer) throws IOException, RouteException {
+        if (!(answer instanceof AdminRoute.Streamed(String contentType, AdminRoute.Body body))) {
+            page(HttpStatus.OK_200, answer);
+            return;
+        }
+        response.setStatus(HttpStatus.OK_200);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
+        Held out = new Held(Content.Sink.asOutputStream(response));
+        // A header has only printable ASCII characters.
+        body.write(
+                out, text -> response.getHeaders().put(AdminRoute.WARNING_HEADER, text.replaceAll("[^ -~]", "?")));
+        out.sendRest();
+        callback.succeeded();
+    }
+
+    void refuse(RouteException refusal) {
+        if (refusal.status == HttpStatus.UNAUTHORIZED_401) {
+            // After a challenge for Basic, a browser would keep the token and add it to the requests of any web page.
+            response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer");
+        } else if (refusal.status == HttpStatus.SERVICE_UNAVAILABLE_503 && !response.isCommitted()) {
+            response.getHeaders().put(HttpHeader.RETRY_AFTER, "1");
+        }
+        fail(refusal.status, String.valueOf(refusal.getMessage()), refusal);
+    }
+
+    /// Cuts the connection if a status has been sent, so that a partial answer does not look complete.
+    void fail(int status, String message, Throwable cause) {
+        if (response.isCommitted()) {
+            callback.failed(cause);
+        } else {
+            response.getHeaders().remove(AdminRoute.WARNING_HEADER);
+            page(status, new AdminRoute.Failure(message));
+        }
+    }
+
+    void page(int status, Record page) {
+        whole(status, "application/json", PageJson.indented(page));
+    }
+
+    void whole(int status, String contentType, byte[] body) {
+        response.setStatus(status);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
+        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
+        response.write(true, ByteBuffer.wrap(body), callback);
+    }
+
+    private static final class Held extends BufferedOutputStream {
+        Held(OutputStream out) {
+            super(out, HELD_BYTES);
+        }
+
+        /// Does nothing, because a generator of JSON flushes also when it fails.
+        @Override
+        public void flush() {}
+
+        void sendRest() throws IOException {
+            out.write(buf, 0, count);
+        }
+    }
+}
