@@ -18,7 +18,6 @@ import io.openwit.config.ConfigReader;
 import io.openwit.config.Overrides;
 import java.io.File;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -27,13 +26,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /// `backup DIR`.
 @Command(
@@ -44,12 +40,9 @@ import picocli.CommandLine.Spec;
             "A node starts from a copy of DIR with every row that was acknowledged before the backup began."
         },
         mixinStandardHelpOptions = true)
-final class BackupCommand implements Callable<Integer> {
+final class BackupCommand extends Subcommand {
     /// Limits the files of the node that are open at once. Each takes about 1 KiB of the heap.
     private static final int MAX_OPEN_FILES = 50_000;
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(paramLabel = "DIR", description = "A new or empty directory, or an earlier backup of the same node.")
     private Path directory;
@@ -133,13 +126,5 @@ final class BackupCommand implements Callable<Integer> {
     private static long bytesIn(File file) {
         File[] children = Files.isSymbolicLink(file.toPath()) ? null : file.listFiles();
         return children == null ? file.length() : Arrays.stream(children).mapToLong(BackupCommand::bytesIn).sum();
-    }
-
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
-
-    private PrintWriter err() {
-        return spec.commandLine().getErr();
     }
 }

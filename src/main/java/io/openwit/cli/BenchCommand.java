@@ -22,14 +22,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /// `bench`.
 @Command(
@@ -48,13 +45,10 @@ import picocli.CommandLine.Spec;
             BenchCommand.Kafka.class,
             BenchPeersCommand.class
         })
-final class BenchCommand implements Callable<Integer> {
+final class BenchCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(BenchCommand.class.getName());
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
     private static final int MAX_SECONDS = 60;
-
-    @Spec
-    private CommandSpec spec;
 
     /// Runs the benchmarks that need no other program.
     @Override
@@ -70,10 +64,7 @@ final class BenchCommand implements Callable<Integer> {
 
     /// One benchmark: its option `--seconds`, and its output.
     @Command(mixinStandardHelpOptions = true)
-    abstract static class Bench implements Callable<Integer> {
-        @Spec
-        private CommandSpec spec;
-
+    abstract static class Bench extends Subcommand {
         @Option(names = "--seconds", paramLabel = "N",
                 description = "Seconds of each measurement, 1 to " + MAX_SECONDS + ". Default: ${DEFAULT-VALUE}")
         private int seconds;
@@ -90,17 +81,13 @@ final class BenchCommand implements Callable<Integer> {
         }
 
         final void progress(String what) {
-            PrintWriter err = spec.commandLine().getErr();
+            PrintWriter err = err();
             err.println("bench: " + what + " ...");
             err.flush();
         }
 
         final void print(BenchTable table) {
             table.print(out());
-        }
-
-        final PrintWriter out() {
-            return spec.commandLine().getOut();
         }
     }
 
@@ -232,14 +219,8 @@ final class BenchCommand implements Callable<Integer> {
         @Override
         void measure(BenchDirectory directory, Duration time)
                 throws CommandException, ConfigException, IOException, InterruptedException {
-            Duration sustained;
-            SteadyLoad steady;
-            try {
-                sustained = sustained();
-                steady = new SteadyLoad(Rate.rowsPerSecond(rate), tenants);
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage(String.valueOf(e.getMessage()), e);
-            }
+            Duration sustained = checked(this::sustained);
+            SteadyLoad steady = checked(() -> new SteadyLoad(Rate.rowsPerSecond(rate), tenants));
             if (querySeconds < 0) {
                 throw CommandException.usage("--query-every must be 0 or more, not " + querySeconds);
             }

@@ -87,7 +87,9 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
 
     @Override
     void measure(BenchDirectory directory, Duration time) throws CommandException, IOException, InterruptedException {
-        PeersPlan plan = plan(time);
+        Optional<Contender> peer = peer();
+        PeersPlan plan = checked(() -> new PeersPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
+                Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), time));
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
@@ -103,15 +105,6 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         out().flush();
         if (chart != null) {
             Files.writeString(chart, report.chart());
-        }
-    }
-
-    private PeersPlan plan(Duration time) throws CommandException {
-        try {
-            return new PeersPlan(peer(), forwards, shapes, Protocol.ofLabel(protocol), Signal.ofLabel(signal), rounds,
-                    Duration.ofSeconds(warm), time);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }
 

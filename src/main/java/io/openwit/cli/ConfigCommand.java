@@ -9,13 +9,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /// `config check` and `config show`.
 @Command(
@@ -29,17 +26,14 @@ final class ConfigCommand extends CommandGroup {
             name = "check",
             description = "Prints every mistake with its line and the nearest known key. Exit code 2 if there is one.",
             mixinStandardHelpOptions = true)
-    static final class Check implements Callable<Integer> {
-        @Spec
-        private CommandSpec spec;
-
+    static final class Check extends Subcommand {
         @Parameters(paramLabel = "FILE", description = "A configuration in YAML.")
         private Path file;
 
         @Override
         public Integer call() {
-            var out = spec.commandLine().getOut();
-            var err = spec.commandLine().getErr();
+            var out = out();
+            var err = err();
             try {
                 Config config = ConfigRules.read(Optional.of(file), Overrides.ofProcess(List.of()), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(err::println);
@@ -60,11 +54,8 @@ final class ConfigCommand extends CommandGroup {
             name = "show",
             description = "Prints all effective values, and where each was set. Secrets are masked.",
             mixinStandardHelpOptions = true)
-    static final class Show implements Callable<Integer> {
+    static final class Show extends Subcommand {
         private static final int ORIGIN_COLUMN = 72;
-
-        @Spec
-        private CommandSpec spec;
 
         @Option(names = "--config", paramLabel = "FILE", description = "A configuration in YAML.")
         private @Nullable Path file;
@@ -76,7 +67,7 @@ final class ConfigCommand extends CommandGroup {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);
                 String gap = " ".repeat(Math.max(2, ORIGIN_COLUMN - line.length()));
-                spec.commandLine().getOut().println(line + gap + "# " + setting.origin());
+                out().println(line + gap + "# " + setting.origin());
             }
             return ExitCode.DONE;
         }

@@ -23,15 +23,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /// `demo`.
 @Command(
@@ -42,14 +39,11 @@ import picocli.CommandLine.Spec;
             "Prints a report and three queries. Exit code 0 only if nothing is lost and nothing is stored twice."
         },
         mixinStandardHelpOptions = true)
-final class DemoCommand implements Callable<Integer> {
+final class DemoCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(DemoCommand.class.getName());
     private static final int MAX_SECONDS = 3600;
     private static final int CONSOLE_PORT = 9600;
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--seconds", paramLabel = "N", defaultValue = "10",
             description = "Seconds of load, 1 to " + MAX_SECONDS + ". Default: ${DEFAULT-VALUE}")
@@ -104,7 +98,7 @@ final class DemoCommand implements Callable<Integer> {
     }
 
     private BrokerProcess startBroker(Path directory) throws IOException, InterruptedException {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         out.println("starting a Kafka broker …");
         out.flush();
         return new BrokerProcess(Files.createDirectory(directory), "");
@@ -128,7 +122,7 @@ final class DemoCommand implements Callable<Integer> {
         }
         NodeRuntime node = new WholeNode("demo", directory, adminPort(), settings).runtime();
         try {
-            Demo demo = new Demo(node, broker, tables, spec.commandLine().getOut(), Duration.ofSeconds(seconds));
+            Demo demo = new Demo(node, broker, tables, out(), Duration.ofSeconds(seconds));
             if (!demo.run()) {
                 return ExitCode.FAILED;
             }
@@ -155,7 +149,7 @@ final class DemoCommand implements Callable<Integer> {
     }
 
     private void serve(NodeRuntime node) {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         String url = "http://" + node.doors().get("admin");
         out.println("\nthe node keeps running with light traffic; Ctrl-C ends it");
         out.println("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
@@ -171,7 +165,7 @@ final class DemoCommand implements Callable<Integer> {
 
     private void cleanUp(Path directory) throws IOException {
         if (keep) {
-            spec.commandLine().getOut().println("kept: " + directory);
+            out().println("kept: " + directory);
             return;
         }
         BenchDirectory.remove(directory);

@@ -22,7 +22,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,9 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `load`.
 @Command(
@@ -42,14 +39,11 @@ import picocli.CommandLine.Spec;
             "Exit code 0 if every row was acknowledged."
         },
         mixinStandardHelpOptions = true)
-final class LoadCommand implements Callable<Integer> {
+final class LoadCommand extends Subcommand {
     private static final Duration PROGRESS = Duration.ofSeconds(1);
 
     /// Limits the wait for the report when the run is interrupted.
     private static final Duration LAST_WAIT = Duration.ofMinutes(1);
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--target",
@@ -113,7 +107,7 @@ final class LoadCommand implements Callable<Integer> {
     public Integer call() throws CommandException, InterruptedException {
         SecureRandom random = new SecureRandom();
         LoadOptions options = options(random.nextLong());
-        PrintWriter text = spec.commandLine().getOut();
+        PrintWriter text = out();
         CountDownLatch reported = new CountDownLatch(1);
         LoadReport report;
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();

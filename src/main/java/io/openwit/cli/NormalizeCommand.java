@@ -11,9 +11,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
 import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.RuleSections;
 import io.openwit.door.Compression;
 import io.openwit.door.CorruptBodyException;
 import io.openwit.follower.output.OutputSettings;
@@ -21,6 +23,8 @@ import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.TooLargeToShowException;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.wire.otlp.json.TextStart;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,14 +33,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `normalize --config FILE < otlp.json`.
 @Command(
@@ -47,16 +49,13 @@ import picocli.CommandLine.Spec;
                     + " on standard error what was mended or rejected, and which outputs the rows would reach."
         },
         mixinStandardHelpOptions = true)
-final class NormalizeCommand implements Callable<Integer> {
+final class NormalizeCommand extends Subcommand {
     /// The member with which an OTLP request begins.
     private static final Pattern FIRST_MEMBER =
             Pattern.compile("\\A\\s*\\{\\s*\"resource_?(logs|spans|metrics)\"", Pattern.CASE_INSENSITIVE);
 
     /// The bytes in which [#FIRST_MEMBER] is looked for.
     private static final int START_BYTES = 1024;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration with the rules.")
     private @Nullable Path file;
@@ -75,26 +74,24 @@ final class NormalizeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException, ConfigException, IOException {
         Config config = ConfigRules.read(Optional.ofNullable(file), Overrides.ofProcess(sets), System::getenv);
-        TenantId owner;
-        Optional<Signal> asked;
-        try {
-            owner = new TenantId(tenant);
-            asked = Optional.ofNullable(signal).map(Signal::ofLabel);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
-        }
+        TenantId owner = checked(() -> new TenantId(tenant));
+        Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
         byte[] request = read(System.in, maxBytes, 0);
         Optional<Signal> found = signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         Encoding encoding = kind == Signal.LOGS && found.isEmpty() ? Encoding.NDJSON : Encoding.JSON;
         ReachedOutputs reached = new ReachedOutputs(config.get(OutputSettings.OUTPUTS), owner);
-        DryRun.Result result = new Normalizer(config).run(owner, kind, encoding, request, reached::add);
+        DryRun dryRun = new DryRun(
+                GatewayLimits.of(config), new SystemClocks(), () -> false, RuleSections.book(config),
+                new SeenSchemas());
+        Caller caller = new Caller(owner, "normalize", Set.of(kind));
+        DryRun.Result result = dryRun.run(caller, kind, encoding, request, request.length, reached::add, all -> all);
         return switch (result.outcome()) {
             case Accepted accepted -> {
-                spec.commandLine().getOut().print(shown(kind, result));
-                spec.commandLine().getOut().flush();
-                explain(result, accepted, reached, spec.commandLine().getErr());
+                out().print(shown(kind, result));
+                out().flush();
+                explain(result, accepted, reached, err());
                 yield ExitCode.DONE;
             }
             case Rejected rejected -> throw CommandException.failed("the request is refused: " + rejected.detail());

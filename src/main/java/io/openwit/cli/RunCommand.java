@@ -32,14 +32,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `run`.
 @Command(
@@ -50,7 +47,7 @@ import picocli.CommandLine.Spec;
             "SIGHUP makes it read its tokens, rules, certificates and files of headers again."
         },
         mixinStandardHelpOptions = true)
-public final class RunCommand implements Callable<Integer> {
+public final class RunCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(RunCommand.class.getName());
 
     /// Tells the script `openwit` to leave the AOT cache out. It is a harmless JVM flag for other callers.
@@ -58,9 +55,6 @@ public final class RunCommand implements Callable<Integer> {
 
     /// A stop is abandoned this long after its configured time. Only a disk that hangs delays it so much.
     private static final Duration STOP_MARGIN = Duration.ofMinutes(1);
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--config", paramLabel = "FILE",
             description = "A configuration in YAML; see docs/openwit.example.yaml.")
@@ -102,7 +96,7 @@ public final class RunCommand implements Callable<Integer> {
         JvmFlags.check();
         if (printHeap) {
             MemoryPlan plan = plan();
-            spec.commandLine().getOut().println(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
+            out().println(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
         if (HeapRestart.isProvisional()) {
@@ -131,8 +125,8 @@ public final class RunCommand implements Callable<Integer> {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
             try {
                 node.start();
-                spec.commandLine().getOut().println(node.readyLine());
-                spec.commandLine().getOut().flush();
+                out().println(node.readyLine());
+                out().flush();
                 mentionMissingCache(config);
                 signal.await();
             } catch (ForeignWalException | BackupRefusedException e) {

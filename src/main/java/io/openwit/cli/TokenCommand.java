@@ -11,12 +11,9 @@ import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `token create`.
 @Command(name = "token", description = "Makes tokens for clients and nodes.", subcommands = TokenCommand.Create.class)
@@ -30,12 +27,9 @@ final class TokenCommand extends CommandGroup {
                 "The file holds only the token's hash, so keep the token."
             },
             mixinStandardHelpOptions = true)
-    static final class Create implements Callable<Integer> {
+    static final class Create extends Subcommand {
         private static final int TOKEN_BYTES = 32;
         private static final int NAME_BYTES = 4;
-
-        @Spec
-        private CommandSpec spec;
 
         @Option(names = "--tenant", required = true, paramLabel = "T",
                 description = "The tenant whose rows the token can write and read.")
@@ -50,14 +44,9 @@ final class TokenCommand extends CommandGroup {
 
         @Override
         public Integer call() throws CommandException {
-            TenantId owner;
+            TenantId owner = checked(() -> new TenantId(tenant));
             Set<Signal> allowed = EnumSet.noneOf(Signal.class);
-            try {
-                owner = new TenantId(tenant);
-                signals.forEach(signal -> allowed.add(Signal.ofLabel(signal.strip())));
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage(String.valueOf(e.getMessage()), e);
-            }
+            allowed.addAll(checked(() -> signals.stream().map(signal -> Signal.ofLabel(signal.strip())).toList()));
             if (allowed.isEmpty()) {
                 allowed.addAll(EnumSet.allOf(Signal.class));
             }
@@ -67,7 +56,7 @@ final class TokenCommand extends CommandGroup {
             byte[] name = new byte[NAME_BYTES];
             random.nextBytes(name);
             String token = "owt_" + Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
-            var out = spec.commandLine().getOut();
+            var out = out();
             out.println(token);
             out.println(line(owner + "-" + HexFormat.of().formatHex(name), token, owner, allowed));
             return ExitCode.DONE;

@@ -1,4 +1,12 @@
 /// The commands.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `client` | the calls to the admin port |
+/// | `terminal` | progress bars, and the screens of `top` and `tail` |
+/// | `load` | generated OTLP, sent with a record of what was acknowledged |
+/// | `bench` | the benchmarks, and a whole node with its load in this process |
+/// | `demo` | the demo, and the Kafka broker that it starts |
 @NullMarked
 package io.openwit.cli;
 
