@@ -1,5 +1,6 @@
 package io.openwit.door;
 
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.openwit.wire.gzip.Libdeflate;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -67,7 +68,8 @@ public enum Compression {
         return switch (this) {
             case IDENTITY -> in;
             case GZIP -> new GzipInput(in);
-            case ZSTD -> new ZstdInput(in);
+            case ZSTD -> new LibraryInput(
+                    in, "zstd", body -> new ZstdInputStreamNoFinalizer(body).setLongMax(ZstdFrame.MAX_WINDOW_LOG));
             case DEFLATE -> new LibraryInput(in, "deflate", DeflateInput::open);
             case SNAPPY_FRAMED -> new LibraryInput(in, "framed snappy", SnappyFrames::open);
             case LZ4 -> new LibraryInput(in, "lz4 with independent blocks", LZ4FrameInputStream::new);

@@ -6,22 +6,18 @@ import java.io.IOException;
 public final class CorruptBodyException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final String reason;
-
     /// @param reason one line for the client
     public CorruptBodyException(String reason) {
         super(reason);
-        this.reason = reason;
     }
 
     /// @param reason one line for the client
     public CorruptBodyException(String reason, Throwable cause) {
         super(reason, cause);
-        this.reason = reason;
     }
 
     /// What is wrong, in one line for the client.
     public String reason() {
-        return reason;
+        return String.valueOf(getMessage());
     }
 }

@@ -9,6 +9,10 @@ import java.util.concurrent.ArrayBlockingQueue;
 ///
 /// Source: RFC 8878, section 3.1.1.
 final class ZstdFrame {
+    /// Refuses frames with a window above 8 MiB. The window is native memory, and the sender chooses its size. Source:
+    /// RFC 8878, section 3.1.1.1.2, asks decoders to support 8 MiB.
+    static final int MAX_WINDOW_LOG = 23;
+
     private static final long MAGIC = 0xFD2FB528L;
 
     /// Magic number, descriptor of the header, and one more byte of it.
@@ -34,7 +38,7 @@ final class ZstdFrame {
 
     /// Enough room for the content, by the headers of the frame and its blocks.
     ///
-    /// @return 0 unless the body is exactly one frame, without a dictionary, whose window [ZstdInput] accepts
+    /// @return 0 unless the body is exactly one frame, without a dictionary, whose window is within [#MAX_WINDOW_LOG]
     static int neededBytes(byte[] packed, int length) {
         if (length < MIN_HEADER_BYTES || number(packed, 0, 4) != MAGIC || (packed[4] & HAS_DICTIONARY) != 0) {
             return 0;
@@ -51,7 +55,7 @@ final class ZstdFrame {
         long needed = sizeBytes == 0 ? most : number(packed, sizeAt, sizeBytes) + (sizeBytes == 2 ? 256 : 0);
         long window = isSingle ? needed : (8L + (packed[5] & 7)) << (7 + ((packed[5] & 0xFF) >> 3));
         long limit = sizeBytes == 0 ? (long) MAX_ASSUMED_RATIO * length : Math.min(most, Integer.MAX_VALUE);
-        return needed > 0 && needed <= limit && window <= 1L << ZstdInput.MAX_WINDOW_LOG ? (int) needed : 0;
+        return needed > 0 && needed <= limit && window <= 1L << MAX_WINDOW_LOG ? (int) needed : 0;
     }
 
     /// The most bytes that the blocks can contain; 0 unless the last of them ends at `end`.

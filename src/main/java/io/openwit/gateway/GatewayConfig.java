@@ -40,23 +40,7 @@ public record GatewayConfig(
     public static final int DEFAULT_SEND_ATTEMPTS = 3;
     public static final Duration DEFAULT_SEND_BACKOFF = Duration.ofMillis(200);
 
-    /// Upper limit of `maxRequestBytes`. Positions in a request are ints, and the buffer has slack after the request.
-    public static final int LARGEST_MAX_REQUEST_BYTES = 1 << 29;
-
     public GatewayConfig {
-        atLeastOne("batchRows", batchRows);
-        atLeastOne("batchBytes", batchBytes);
-        atLeastOne("batchTimeout", batchTimeout.toNanos());
-        atLeastOne("maxBufferRequests", maxBufferRequests);
-        atLeastOne("maxRequestBytes", maxRequestBytes);
-        atLeastOne("workers", workers);
-        atLeastOne("maxOpenBatches", maxOpenBatches);
-        atLeastOne("maxOpenBytes", maxOpenBytes);
-        atLeastOne("sendAttempts", sendAttempts);
-        if (maxRequestBytes > LARGEST_MAX_REQUEST_BYTES) {
-            throw new IllegalArgumentException(
-                    "maxRequestBytes is larger than " + LARGEST_MAX_REQUEST_BYTES + ": " + maxRequestBytes);
-        }
         if (maxBufferBytes < maxRequestBytes) {
             throw new IllegalArgumentException("maxBufferBytes is smaller than maxRequestBytes: " + maxBufferBytes
                     + " < " + maxRequestBytes);
@@ -97,11 +81,5 @@ public record GatewayConfig(
                 batchBytes,
                 ReaderLimits.DEPTH);
         return forOneRequest(Math.max(maxRequestBytes, requestBytes), wide);
-    }
-
-    private static void atLeastOne(String name, long value) {
-        if (value < 1) {
-            throw new IllegalArgumentException(name + " is not positive: " + value);
-        }
     }
 }

@@ -74,7 +74,6 @@ final class Worker implements Stepper {
     private final GatewayConfig config;
     private final Supplier<Routes> routes;
     private final Permits permits;
-    private final Clocks clocks;
     private final TenantRules rules;
     private final SeenSchemas schemas;
     private final Rejects rejects;
@@ -118,7 +117,6 @@ final class Worker implements Stepper {
         this.config = config;
         this.routes = routes;
         this.permits = permits;
-        this.clocks = clocks;
         this.rules = rules;
         this.schemas = schemas;
         this.rejects = rejects;

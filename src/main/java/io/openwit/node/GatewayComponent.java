@@ -2,10 +2,12 @@ package io.openwit.node;
 
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Doors;
+import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
@@ -14,10 +16,9 @@ import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.ReloadedRules;
 import io.openwit.config.rules.RuleSections;
 import io.openwit.door.DoorSettings;
-import io.openwit.door.grpc.GrpcConfig;
+import io.openwit.door.OtlpDoor;
 import io.openwit.door.grpc.GrpcSettings;
 import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.HttpSettings;
 import io.openwit.door.http.OtlpHttpServer;
 import io.openwit.gateway.Gateway;
@@ -48,6 +49,8 @@ final class GatewayComponent {
     private final Gateway gateway;
     private final IngestNodes nodes;
     private final ReloadedRules reloaded;
+    private final Loops.Group working;
+    private final Loops.Group accessCheck;
     private final @Nullable OtlpGrpcServer grpc;
     private final @Nullable OtlpHttpServer http;
 
@@ -78,6 +81,8 @@ final class GatewayComponent {
             throws CommandException {
         this.wiring = wiring;
         this.nodes = nodes;
+        working = wiring.threads();
+        accessCheck = wiring.threads();
         reloaded = new ReloadedRules(wiring.config());
         gateway = new Gateway(
                 GatewayLimits.of(wiring.config()),
@@ -96,10 +101,16 @@ final class GatewayComponent {
                 wiring.telemetry().metrics(), Arrays.stream(RejectReason.values()).map(RejectReason::label).toList());
         List<Stepper> workers = gateway.workers();
         for (int i = 0; i < workers.size(); i++) {
-            wiring.loops().start("gateway-" + (i + 1), workers.get(i));
+            working.start("gateway-" + (i + 1), workers.get(i));
         }
-        grpc = wiring.get(DoorSettings.GRPC_ENABLED) ? grpc() : null;
-        http = wiring.get(DoorSettings.HTTP_ENABLED) ? http() : null;
+        grpc = wiring.get(DoorSettings.GRPC_ENABLED)
+                ? new OtlpGrpcServer(wiring.config(), wiring.tls().door(GrpcSettings.GRPC_TLS), gateway,
+                        wiring.telemetry(), wiring.virtualThreads())
+                : null;
+        http = wiring.get(DoorSettings.HTTP_ENABLED)
+                ? new OtlpHttpServer(wiring.config(), wiring.tls().door(HttpSettings.HTTP_TLS), gateway,
+                        wiring.telemetry(), wiring.clocks(), wiring.virtualThreads())
+                : null;
     }
 
     /// Starts to watch the rules in the configuration file. A pipe such as `/dev/stdin` can be read only once, so it is
@@ -121,57 +132,24 @@ final class GatewayComponent {
         }
     }
 
-    private static int maxGrpcBytes(Wiring wiring) {
-        return Math.toIntExact(wiring.get(GrpcSettings.GRPC_MAX_MESSAGE));
-    }
-
-    private static int maxHttpBytes(Wiring wiring) {
-        return wiring.get(HttpSettings.HTTP_MAX_PAYLOAD_MB) << 20;
-    }
-
-    private OtlpGrpcServer grpc() {
-        GrpcConfig config = new GrpcConfig(
-                wiring.get(GrpcSettings.GRPC_BIND), wiring.get(GrpcSettings.GRPC_PORT), maxGrpcBytes(wiring),
-                wiring.get(GrpcSettings.GRPC_MAX_CONNECTIONS), wiring.tls().door(GrpcSettings.GRPC_TLS));
-        return new OtlpGrpcServer(config, gateway, wiring.telemetry(), wiring.virtualThreads(), List.of());
-    }
-
-    private OtlpHttpServer http() {
-        Duration requestTimeout = Duration.ofMillis(wiring.get(HttpSettings.HTTP_TIMEOUT_MS));
-        HttpConfig config = new HttpConfig(
-                wiring.get(HttpSettings.HTTP_BIND),
-                wiring.get(HttpSettings.HTTP_PORT),
-                wiring.get(HttpSettings.HTTP_MAX_REQUESTS),
-                requestTimeout,
-                GatewayLimits.idleTimeout(requestTimeout),
-                maxHttpBytes(wiring),
-                wiring.get(HttpSettings.HTTP_ALLOWED_ORIGINS),
-                wiring.tls().door(HttpSettings.HTTP_TLS));
-        return new OtlpHttpServer(config, gateway, wiring.telemetry(), wiring.clocks(), wiring.virtualThreads());
-    }
-
     /// Opens the doors for clients.
     void openDoors() throws CommandException {
-        if (grpc != null || http != null) {
-            Libdeflate.prepare();
+        if (grpc != null) {
+            open("grpc", GrpcSettings.GRPC_BIND, GrpcSettings.GRPC_PORT, grpc);
+            accessCheck.start("grpc-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), grpc::checkStreams));
         }
-        OtlpGrpcServer grpcServer = grpc;
-        if (grpcServer != null) {
-            int port = wiring.get(GrpcSettings.GRPC_PORT);
-            wiring.doors().open("grpc", GrpcSettings.GRPC_PORT, wiring.get(GrpcSettings.GRPC_BIND), port, () -> {
-                grpcServer.start();
-                return grpcServer.port();
-            });
-            wiring.loops().start("grpc-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), grpcServer::checkStreams));
+        if (http != null) {
+            open("http", HttpSettings.HTTP_BIND, HttpSettings.HTTP_PORT, http);
         }
-        OtlpHttpServer httpServer = http;
-        if (httpServer != null) {
-            int port = wiring.get(HttpSettings.HTTP_PORT);
-            wiring.doors().open("http", HttpSettings.HTTP_PORT, wiring.get(HttpSettings.HTTP_BIND), port, () -> {
-                httpServer.start();
-                return httpServer.port();
-            });
-        }
+    }
+
+    private void open(String name, ConfigKey<String> bind, ConfigKey<Integer> port, OtlpDoor door)
+            throws CommandException {
+        Libdeflate.prepare();
+        wiring.doors().open(name, port, wiring.get(bind), wiring.get(port), () -> {
+            door.start();
+            return door.port();
+        });
     }
 
     /// Tells the clients of the gRPC health service whether the node accepts traffic.
@@ -195,16 +173,16 @@ final class GatewayComponent {
         Duration drain = wiring.stopWatch().timeToFlush();
         List<Thread> closing = new ArrayList<>();
         if (grpc != null) {
-            closing.add(Thread.ofPlatform().name("stop-grpc").start(() -> close(grpc::close, drain)));
+            closing.add(Thread.ofPlatform().name("stop-grpc").start(() -> close(grpc, drain)));
         }
         if (http != null) {
-            closing.add(Thread.ofPlatform().name("stop-http").start(() -> close(http::close, drain)));
+            closing.add(Thread.ofPlatform().name("stop-http").start(() -> close(http, drain)));
         }
         try {
             for (Thread thread : closing) {
                 thread.join();
             }
-            wiring.loops().stop("grpc-access", wiring.stopTimeout());
+            accessCheck.stop();
             gateway.close();
             while (!gateway.idle() && wiring.stopWatch().timeToFlush().isPositive()) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
@@ -212,19 +190,11 @@ final class GatewayComponent {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        for (int i = 0; i < gateway.workers().size(); i++) {
-            wiring.loops().stop("gateway-" + (i + 1), wiring.stopTimeout());
-        }
+        working.stop();
         nodes.close();
     }
 
-    /// Closes a door within a time limit.
-    @FunctionalInterface
-    private interface Closing {
-        void close(Duration drain) throws InterruptedException;
-    }
-
-    private static void close(Closing door, Duration drain) {
+    private static void close(OtlpDoor door, Duration drain) {
         try {
             door.close(drain);
         } catch (InterruptedException e) {

@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.Erasures;
 import io.openwit.base.job.Job;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.Stepper;
@@ -24,7 +25,6 @@ import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.IngestSettings;
 import io.openwit.wal.ingest.WalOpening;
 import io.openwit.wire.bulk.BulkServer;
-import io.openwit.wire.bulk.BulkServerConfig;
 import io.openwit.wire.bulk.BulkSettings;
 import java.io.IOException;
 import java.util.List;
@@ -72,8 +72,9 @@ final class IngestComponent {
         Errands writer = new Errands("the writer of the WAL", node.writeLoop());
         followers = list.open(node, config, hadWal, writer, erasure);
         bulk = new BulkServer(
-                BulkServerConfig.of(wiring.get(BulkSettings.INGEST_BIND), wiring.get(BulkSettings.INGEST_PORT))
-                        .withTls(wiring.tls().door(BulkSettings.INGEST_TLS)),
+                new HostPort(wiring.get(BulkSettings.INGEST_BIND), wiring.get(BulkSettings.INGEST_PORT)),
+                wiring.tls().door(BulkSettings.INGEST_TLS),
+                BulkServer.MAX_QUEUED_BYTES,
                 node.node(),
                 node.fingerprintKey(),
                 node,

@@ -6,6 +6,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RowMask;
+import io.openwit.base.model.Stepper;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
@@ -19,103 +20,105 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
-import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
-/// The connections of a gateway to its ingest nodes, each with a thread that keeps it open. Called by one thread at a
-/// time.
+/// The connections of a gateway to its ingest nodes, each with a thread that keeps it open, and the thread that follows
+/// the cluster. Called by one thread at a time.
 final class IngestLinks implements ClusterRoutes.Connector {
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
+    private static final long LOOK_MILLIS = 20;
 
     private final Wiring wiring;
-    private final Supplier<String> token;
+    private final Loops.Group routing;
 
     /// Separate from those of the node, because connections come and go while the node starts and stops other loops.
     private final Loops loops;
 
-    private final Map<BulkClient, Running> open = new LinkedHashMap<>();
-
+    private final List<Link> open = new ArrayList<>();
     private int opened;
-
-    private record Running(String thread, StopWatch.Peer peer) {}
 
     IngestLinks(Wiring wiring) {
         this.wiring = wiring;
-        token = token(wiring);
+        routing = wiring.threads();
         loops = new Loops(wiring.telemetry(), LOOP_PAUSE);
     }
 
-    /// Reads the token for ingest nodes. Its file is read again for each new stream, because an operator may have
-    /// renewed it.
-    private static Supplier<String> token(Wiring wiring) {
+    /// The file is read again for each new stream, because an operator may have renewed the token.
+    private String token() {
         Optional<Path> file = wiring.get(BulkSettings.GATEWAY_TOKEN_FILE);
-        if (file.isEmpty()) {
-            return () -> "";
+        try {
+            return file.isEmpty() ? "" : Files.readString(file.get()).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
         }
-        return () -> {
-            try {
-                return Files.readString(file.get()).strip();
-            } catch (IOException e) {
-                throw new UncheckedIOException(
-                        BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
-            }
-        };
     }
 
     /// @throws CommandException the token for the ingest nodes cannot be read
     void checkToken() throws CommandException {
         try {
-            var _ = token.get();
+            var _ = token();
         } catch (UncheckedIOException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }
 
-    /// @param node the node that is expected at this address; empty if any node will do
-    BulkClient open(HostPort address, Optional<NodeId> node) {
-        BulkClient client = new BulkClient(
-                BulkClientConfig.of(address.host(), address.port(), token, wiring.tls().toIngestNodes(), node),
-                wiring.clocks(),
-                wiring.telemetry(),
-                wiring.virtualThreads(),
-                wiring.random());
-        opened++;
-        String thread = "bulk-client-" + opened;
-        StopWatch.Peer peer = wiring.stopWatch()
-                .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);
-        open.put(client, new Running(thread, peer));
-        loops.start(thread, client);
-        return client;
+    /// Connects to whichever node has this address.
+    BulkClient open(HostPort address) {
+        return new Link(address, Optional.empty()).client;
     }
 
     @Override
     public ClusterRoutes.Connection open(HostPort address, NodeId expected) {
-        return new Link(open(address, Optional.of(expected)));
+        return new Link(address, Optional.of(expected));
     }
 
-    /// Closes a connection. Batches without an answer are *Unavailable*.
-    private void close(BulkClient client) {
-        client.close();
-        Running running = open.remove(client);
-        if (running != null) {
-            running.peer.forget();
-            loops.stop(running.thread, wiring.stopTimeout());
+    /// Starts the thread that follows the cluster.
+    void follow(Stepper routes) {
+        routing.start("routing", routes);
+    }
+
+    /// Waits for the first connections, and closes all if the wait is interrupted.
+    ///
+    /// @return whether the condition has come true within the limit
+    boolean await(BooleanSupplier condition, long limitMillis) throws InterruptedException {
+        try {
+            for (long waited = 0; waited < limitMillis && !condition.getAsBoolean(); waited += LOOK_MILLIS) {
+                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            }
+            return condition.getAsBoolean();
+        } catch (InterruptedException e) {
+            close();
+            throw e;
         }
     }
 
-    void closeAll() {
-        List.copyOf(open.keySet()).forEach(this::close);
+    void close() {
+        // If the loop does not end, it may still open connections. They end with the process.
+        routing.stop();
+        List.copyOf(open).forEach(Link::close);
     }
 
     private final class Link implements ClusterRoutes.Connection {
         private final BulkClient client;
+        private final StopWatch.Peer peer;
+        private final Loops.Group thread = loops.group(wiring::stopTimeout);
 
-        Link(BulkClient client) {
-            this.client = client;
+        Link(HostPort address, Optional<NodeId> node) {
+            BulkClientConfig config = BulkClientConfig.of(
+                    address.host(), address.port(), IngestLinks.this::token, wiring.tls().toIngestNodes(), node);
+            client = new BulkClient(
+                    config, wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random());
+            peer = wiring.stopWatch()
+                    .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);
+            open.add(this);
+            opened++;
+            thread.start("bulk-client-" + opened, client);
         }
 
         @Override
@@ -135,7 +138,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
 
         @Override
         public Optional<FingerprintKey> fingerprintKey() {
-            return client.isKnown() ? Optional.of(client.fingerprintKey()) : Optional.empty();
+            return client.fingerprintKey();
         }
 
         @Override
@@ -143,9 +146,13 @@ final class IngestLinks implements ClusterRoutes.Connector {
             client.abandon(why);
         }
 
+        /// Batches without an answer are *Unavailable*.
         @Override
         public void close() {
-            IngestLinks.this.close(client);
+            client.close();
+            open.remove(this);
+            peer.forget();
+            thread.stop();
         }
     }
 }

@@ -5,7 +5,6 @@ import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingTable;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.ClusterRoutes;
@@ -18,17 +17,14 @@ import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wire.bulk.BulkClient;
 import io.openwit.wire.bulk.BulkSettings;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// The ingest nodes of a gateway: those that `gateway.ingest_nodes` lists, all of the cluster, or the one in its own
 /// process.
@@ -44,21 +40,13 @@ record IngestNodes(
         Predicate<NodeId> outOfReach,
         Runnable closing) {
     private static final Logger LOG = Logger.getLogger(IngestNodes.class.getName());
-    private static final String LOOP = "routing";
 
-    /// How long one round of asking the listed nodes takes.
-    private static final Duration HELLO_LOOK = Duration.ofMillis(500);
+    /// After this time a gateway says that it waits for an ingest node.
+    private static final Duration SILENT_WAIT = Duration.ofMillis(500);
 
     /// How long the start of a standalone member waits at most for its first connections. Rows that arrive before a
     /// connection is open stay here, and not on the node that gets their retries.
     private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
-
-    private static final long LOOK_MILLIS = 20;
-
-    /// For a process without a WAL.
-    private IngestNodes(Supplier<Routes> routes, FingerprintKey key, Runnable closing) {
-        this(routes, key, () -> false, _ -> false, closing);
-    }
 
     void close() {
         closing.run();
@@ -83,9 +71,9 @@ record IngestNodes(
         StandaloneRoutes routes = new StandaloneRoutes(
                 new StandaloneRoutes.Own(own.node(), door, new DirectConnection(own), own.fencing()::hasEnded),
                 links, cluster.get(), wiring.clocks(), wiring.telemetry());
-        Runnable close = start(wiring, routes, links);
-        awaitRoutes(waited -> routes.hasTriedAll() || waited >= FIRST_CONNECTIONS.toMillis(), close);
-        return new IngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach, close);
+        links.follow(routes);
+        links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
+        return new IngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach, links::close);
     }
 
     /// Connects, and waits until an ingest node has told the key.
@@ -99,74 +87,35 @@ record IngestNodes(
         }
         IngestLinks links = new IngestLinks(wiring);
         links.checkToken();
-        return listed.isEmpty() ? ofCluster(wiring, links, cluster.get()) : listed(listed, links);
-    }
-
-    private static IngestNodes listed(List<HostPort> addresses, IngestLinks links) throws InterruptedException {
-        List<BulkClient> clients = new ArrayList<>();
+        if (listed.isEmpty()) {
+            ClusterRoutes routes = new ClusterRoutes(links, cluster.get(), wiring.clocks(), wiring.telemetry());
+            links.follow(routes);
+            return await(links, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
+        }
         try {
-            addresses.forEach(address -> clients.add(links.open(address, Optional.empty())));
-            Routes routes = Routes.fixed(
-                    new RoutingTable(addresses.stream().map(HostPort::toString).toList()), clients);
-            return new IngestNodes(() -> routes, awaitKey(clients), links::closeAll);
-        } catch (InterruptedException | RuntimeException e) {
-            links.closeAll();
+            List<BulkClient> clients = listed.stream().map(links::open).toList();
+            Routes routes = Routes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
+            return await(
+                    links, () -> routes,
+                    () -> clients.stream().flatMap(its -> its.fingerprintKey().stream()).findFirst(),
+                    ": nodes=" + clients.size());
+        } catch (RuntimeException e) {
+            links.close();
             throw e;
         }
     }
 
-    private static FingerprintKey awaitKey(List<BulkClient> clients) throws InterruptedException {
-        boolean said = false;
-        while (true) {
-            for (BulkClient client : clients) {
-                if (client.awaitHello(HELLO_LOOK.dividedBy(clients.size()))) {
-                    return client.fingerprintKey();
-                }
-            }
-            if (!said) {
-                LOG.log(Level.WARNING, "the gateway waits for an ingest node: nodes={0}", clients.size());
-                said = true;
-            }
-        }
-    }
-
-    private static IngestNodes ofCluster(Wiring wiring, IngestLinks links, Supplier<ClusterView> cluster)
+    /// Waits as long as it takes for routes and for the key.
+    private static IngestNodes await(
+            IngestLinks links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key, String which)
             throws InterruptedException {
-        ClusterRoutes routes = new ClusterRoutes(links, cluster, wiring.clocks(), wiring.telemetry());
-        Runnable close = start(wiring, routes, links);
-        awaitRoutes(waited -> {
-            boolean isKnown = routes.current() != null && routes.key() != null;
-            if (!isKnown && waited == HELLO_LOOK.toMillis()) {
-                LOG.warning("the gateway waits for an ingest node of the cluster");
-            }
-            return isKnown;
-        }, close);
-        return new IngestNodes(
-                () -> Objects.requireNonNull(routes.current()), Objects.requireNonNull(routes.key()), close);
-    }
-
-    /// Starts the thread that follows the cluster.
-    ///
-    /// @return ends the thread and the connections
-    private static Runnable start(Wiring wiring, Stepper routes, IngestLinks links) {
-        wiring.loops().start(LOOP, routes);
-        return () -> {
-            // If the loop does not end, it may still open connections. They end with the process.
-            wiring.loops().stop(LOOP, wiring.stopTimeout());
-            links.closeAll();
-        };
-    }
-
-    /// @param isEnough gets the milliseconds that have been waited
-    /// @param close runs if the wait is interrupted
-    private static void awaitRoutes(LongPredicate isEnough, Runnable close) throws InterruptedException {
-        try {
-            for (long waited = 0; !isEnough.test(waited); waited += LOOK_MILLIS) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            }
-        } catch (InterruptedException e) {
-            close.run();
-            throw e;
+        BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
+        if (!links.await(isKnown, SILENT_WAIT.toMillis())) {
+            LOG.warning("the gateway waits for an ingest node" + which);
+            links.await(isKnown, Long.MAX_VALUE);
         }
+        return new IngestNodes(
+                () -> Objects.requireNonNull(routes.get()), key.get().orElseThrow(), () -> false, _ -> false,
+                links::close);
     }
 }

@@ -32,7 +32,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.OtlpHttpServer;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
@@ -275,7 +274,7 @@ public final class DoorFixture implements AutoCloseable {
     public OtlpHttpServer httpDoor(ServerTls tls, Telemetry watching) throws IOException {
         Duration never = Duration.ofMinutes(10);
         OtlpHttpServer door = new OtlpHttpServer(
-                new HttpConfig("127.0.0.1", 0, 10, never, never, MAX_REQUEST_BYTES, List.of(), Optional.of(tls)),
+                DoorKeys.http(0, 10, never, MAX_REQUEST_BYTES), Optional.of(tls),
                 gateway, watching, clocks, virtualThreads);
         door.start();
         return door;

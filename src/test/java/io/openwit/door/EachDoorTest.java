@@ -39,9 +39,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Signal;
-import io.openwit.door.grpc.GrpcConfig;
 import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.OtlpHttpServer;
 import io.openwit.door.kafka.PayloadFormat;
 import io.openwit.door.kafka.PlayedTopic;
@@ -60,6 +58,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
@@ -95,24 +94,11 @@ public class EachDoorTest {
 
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer grpc = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, DoorFixture.MAX_REQUEST_BYTES),
-            behind.gateway,
-            behind.telemetry,
-            behind.virtualThreads,
-            List.of());
+            DoorKeys.grpc(0, DoorFixture.MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.virtualThreads);
     private final OtlpHttpServer http = new OtlpHttpServer(
-            new HttpConfig(
-                    "127.0.0.1",
-                    0,
-                    8,
-                    Duration.ofSeconds(10),
-                    Duration.ofSeconds(10),
-                    DoorFixture.MAX_REQUEST_BYTES,
-                    List.of()),
-            behind.gateway,
-            behind.telemetry,
-            behind.clocks,
-            behind.virtualThreads);
+            DoorKeys.http(0, 8, Duration.ofSeconds(10), DoorFixture.MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
 
     @TempDir
     private Path letters;

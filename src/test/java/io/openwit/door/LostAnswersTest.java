@@ -14,15 +14,14 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.collector.logs.v1.LogsServiceGrpc;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.door.grpc.GrpcConfig;
 import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.OtlpHttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import okhttp3.Call;
@@ -44,18 +43,11 @@ class LostAnswersTest {
 
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer grpc = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, DoorFixture.MAX_REQUEST_BYTES),
-            behind.gateway,
-            behind.telemetry,
-            behind.virtualThreads,
-            List.of());
+            DoorKeys.grpc(0, DoorFixture.MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.virtualThreads);
     private final OtlpHttpServer http = new OtlpHttpServer(
-            new HttpConfig("127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1),
-                    DoorFixture.MAX_REQUEST_BYTES, List.of()),
-            behind.gateway,
-            behind.telemetry,
-            behind.clocks,
-            behind.virtualThreads);
+            DoorKeys.http(0, 10, Duration.ofSeconds(10), DoorFixture.MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
 
     /// Released when the node may answer.
     private final CountDownLatch disk = new CountDownLatch(1);

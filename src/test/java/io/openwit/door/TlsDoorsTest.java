@@ -16,9 +16,7 @@ import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
-import io.openwit.door.grpc.GrpcConfig;
 import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.OtlpHttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,7 +26,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -60,21 +57,12 @@ class TlsDoorsTest {
                 .server(authority.sign("door").trusting(authority), ClientCertificates.ASKED);
         client = ClientTls.of(authority.sign("acme").trusting(authority));
         grpc = new OtlpGrpcServer(
-                new GrpcConfig("127.0.0.1", 0, DoorFixture.MAX_REQUEST_BYTES, 1000, Optional.of(tls)),
-                behind.gateway,
-                behind.telemetry,
-                behind.virtualThreads,
-                List.of());
+                DoorKeys.grpc(0, DoorFixture.MAX_REQUEST_BYTES), Optional.of(tls),
+                behind.gateway, behind.telemetry, behind.virtualThreads);
         grpc.start();
         http = new OtlpHttpServer(
-                new HttpConfig(
-                        "127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1),
-                        DoorFixture.MAX_REQUEST_BYTES,
-                        List.of(), Optional.of(tls)),
-                behind.gateway,
-                behind.telemetry,
-                behind.clocks,
-                behind.virtualThreads);
+                DoorKeys.http(0, 10, Duration.ofSeconds(10), DoorFixture.MAX_REQUEST_BYTES), Optional.of(tls),
+                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
         http.start();
     }
 

@@ -4,9 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.door.grpc.GrpcConfig;
 import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpConfig;
 import io.openwit.door.http.OtlpHttpServer;
 import io.openwit.guards.Effort;
 import java.io.IOException;
@@ -14,6 +12,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,16 +25,16 @@ class TricklingHeadsTest {
     private static final String HTTP2 =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\0\0\0\4\0\0\0\0\0" + "\0\20\0\1\4\0\0\0\1";
 
-    private static final Duration NEVER = Duration.ofDays(1);
+    private static final Duration NEVER = Duration.ofHours(1);
 
     @Test
     void bothDoorsCloseAHeadThatTricklesAndKeepAnIdleConnection() throws Exception {
         try (DoorFixture behind = new DoorFixture();
                 OtlpGrpcServer grpc = new OtlpGrpcServer(
-                        new GrpcConfig("127.0.0.1", 0, 1 << 20),
-                        behind.gateway, behind.telemetry, behind.virtualThreads, List.of());
+                        DoorKeys.grpc(0, 1 << 20), Optional.empty(),
+                        behind.gateway, behind.telemetry, behind.virtualThreads);
                 OtlpHttpServer http = new OtlpHttpServer(
-                        new HttpConfig("127.0.0.1", 0, 10, NEVER, NEVER, 1 << 20, List.of()),
+                        DoorKeys.http(0, 10, NEVER, 1 << 20), Optional.empty(),
                         behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads)) {
             grpc.start();
             http.start();

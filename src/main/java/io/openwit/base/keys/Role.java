@@ -31,8 +31,4 @@ public enum Role {
     public boolean hasMetadata() {
         return hasIngest() || this == CONTROL;
     }
-
-    boolean hasStorage() {
-        return this == STANDALONE || this == STORAGE;
-    }
 }

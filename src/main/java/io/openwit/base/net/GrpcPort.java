@@ -24,6 +24,11 @@ import java.util.function.BiFunction;
 /// Design note: gRPC's public interfaces do not show its HTTP/2 handler. This class uses the ones that gRPC has for
 /// other transports.
 public final class GrpcPort {
+    /// A connection is closed if its client resets more streams than this within [#RESETS_WINDOW_SECONDS]. Source:
+    /// CVE-2023-44487, "rapid reset".
+    public static final int MAX_RESETS = 200;
+    public static final int RESETS_WINDOW_SECONDS = 30;
+
     private GrpcPort() {}
 
     /// A server whose connections have a [HeadDeadline] and an [Http2Guard].

@@ -3,9 +3,9 @@ package io.openwit.base.process;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.openwit.base.natives.CFunction;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
@@ -57,15 +57,8 @@ public final class HangUpSignal {
     /// The script `openwit` ignores the signal, so that it cannot end a JVM that is starting. But the JVM installs no
     /// handler for an ignored SIGHUP. The default action would end the process, so a C function without any effect
     /// handles the signal until the JVM does.
-    @SuppressWarnings("restricted")
     private static void stopIgnoring() {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle signal = linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-        try {
-            MemorySegment _ = (MemorySegment) signal.invokeExact(SIGHUP, linker.defaultLookup().findOrThrow("getpid"));
-        } catch (Throwable e) {
-            throw new IllegalStateException("signal cannot be called", e);
-        }
+        CFunction signal = CFunction.ofSystem("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
+        signal.call(SIGHUP, Linker.nativeLinker().defaultLookup().findOrThrow("getpid"));
     }
 }

@@ -5,12 +5,12 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.openwit.base.natives.CFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.Charset;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -79,19 +79,12 @@ final class JvmRestart {
     }
 
     /// The JVM handles a signal on threads of its own, which `execv` would end before they end the process.
-    @SuppressWarnings("restricted")
-    private static void leaveSignalsToTheSystem() throws IOException, InterruptedException {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle signal = linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
-        try {
-            for (int number : STOP_SIGNALS) {
-                if ((long) signal.invokeExact(number, SIG_DFL) == SIG_IGN) {
-                    long _ = (long) signal.invokeExact(number, SIG_IGN);
-                }
+    private static void leaveSignalsToTheSystem() throws InterruptedException {
+        CFunction signal = CFunction.ofSystem("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
+        for (int number : STOP_SIGNALS) {
+            if ((long) signal.call(number, SIG_DFL) == SIG_IGN) {
+                signal.call(number, SIG_IGN);
             }
-        } catch (Throwable e) {
-            throw new IOException("signal cannot be called", e);
         }
         Thread.sleep(CAUGHT_SIGNAL_TIME);
         try {
@@ -103,22 +96,16 @@ final class JvmRestart {
     }
 
     /// Java's files would stay open in the next JVM. Other descriptors have to, such as that of `--config /dev/fd/63`.
-    @SuppressWarnings("restricted")
     private static void closeJarsAtExecute() throws IOException {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle fcntl = linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("fcntl"),
-                FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT),
+        CFunction fcntl = CFunction.ofSystem("fcntl", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT),
                 Linker.Option.firstVariadicArg(2));
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
             for (Path descriptor : descriptors) {
                 if (isOfClasses(descriptor)) {
                     int number = Integer.parseInt(descriptor.toFile().getName());
-                    int _ = (int) fcntl.invokeExact(number, F_SETFD, FD_CLOEXEC);
+                    fcntl.call(number, F_SETFD, FD_CLOEXEC);
                 }
             }
-        } catch (Throwable e) {
-            throw new IOException("the jars cannot be closed", e);
         }
     }
 
@@ -132,11 +119,8 @@ final class JvmRestart {
     }
 
     /// Never returns normally.
-    @SuppressWarnings("restricted")
     private static void execute(List<String> command) throws IOException {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle execv = linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("execv"), FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+        CFunction execv = CFunction.ofSystem("execv", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
         int result;
         try (Arena arena = Arena.ofConfined()) {
             // The last pointer stays null, and so ends the list.
@@ -144,9 +128,7 @@ final class JvmRestart {
             for (int i = 0; i < command.size(); i++) {
                 arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
             }
-            result = (int) execv.invokeExact(arena.allocateFrom(launcher()), arguments);
-        } catch (Throwable e) {
-            throw new IOException("execv cannot be called", e);
+            result = (int) execv.call(arena.allocateFrom(launcher()), arguments);
         }
         throw new IOException("execv of " + command.getFirst() + " returned " + result);
     }

@@ -1,5 +1,6 @@
 package io.openwit.base.tls;
 
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -89,6 +90,11 @@ public final class ServerTls {
     public ServerCredentials forGrpc(String door, Audit audit) {
         return WatchedGrpcTls.of(
                 netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2), new Handshakes(door, audit, certified));
+    }
+
+    /// As [#forGrpc(String, Audit)], for a door that may have no TLS.
+    public static ServerCredentials forGrpc(Optional<ServerTls> tls, String door, Audit audit) {
+        return tls.map(its -> its.forGrpc(door, audit)).orElseGet(InsecureServerCredentials::create);
     }
 
     /// For a Netty server of HTTP/1.1 and HTTP/2.

@@ -21,6 +21,7 @@ public final class GrpcSettings {
     public static final ConfigKey<Integer> GRPC_PORT = SECTION.key(
             "ingestion.grpc.port", PORT, 4317,
                     "port for OTLP over gRPC; 0 picks a free port");
+    /// Positions in a request are ints, and its buffer has slack, so no door may take more than 512 MiB.
     public static final ConfigKey<Long> GRPC_MAX_MESSAGE = SECTION.key(
             "ingestion.grpc.max_message_size", size(KIB, 512 * MIB), 64 * MIB,
             "size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED");

@@ -3,28 +3,28 @@ package io.openwit.door.grpc;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcPort;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ServerTls;
 import io.openwit.door.BodyReader;
+import io.openwit.door.OtlpDoor;
 import io.openwit.gateway.Gateway;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
-/// The OTLP/gRPC door: the three `Export` services, the bulk service for exporters, the health service, and any further
-/// services on the same port.
+/// The OTLP/gRPC door: the three `Export` services, the bulk service for exporters, and the health service.
 ///
 /// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
 ///
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /// clients.
 ///
 /// Source: OTLP specification, "OTLP/gRPC".
-public final class OtlpGrpcServer implements AutoCloseable {
+public final class OtlpGrpcServer implements OtlpDoor {
     /// The label of this door in metrics.
     static final String SOURCE = "grpc";
 
@@ -45,12 +45,6 @@ public final class OtlpGrpcServer implements AutoCloseable {
     private static final int BUFFERS_PER_BYTE = 2;
 
     private static final int MAX_CALLS_PER_CONNECTION = 256;
-
-    /// A connection is closed if its client resets more streams than this within [#RESETS_WINDOW_SECONDS]. Source:
-    /// CVE-2023-44487, "rapid reset".
-    private static final int MAX_RESETS = 200;
-
-    private static final int RESETS_WINDOW_SECONDS = 30;
 
     /// Clients may ping this often, even if no call is open.
     private static final int MIN_PING_SECONDS = 10;
@@ -69,50 +63,44 @@ public final class OtlpGrpcServer implements AutoCloseable {
 
     private static final int MAX_CLOSE_SECONDS = 5;
 
-    private final GrpcConfig config;
+    private final HostPort address;
     private final GrpcLoops loops = new GrpcLoops();
     private final Server server;
     private final BulkService bulk;
     private final HealthService health;
 
     /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
-    /// @param others further services on the same port, with their own interceptors; `maxMessageBytes` limits their
-    ///     messages, too
+    /// @param tls empty for a door without TLS
     public OtlpGrpcServer(
-            GrpcConfig config,
-            Gateway gateway,
-            Telemetry telemetry,
-            Executor virtualThreads,
-            List<ServerServiceDefinition> others) {
-        this(config, gateway, telemetry, virtualThreads, others, Reception.MAX_NANOS);
+            Config config, Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        this(config, tls, gateway, telemetry, virtualThreads, Reception.MAX_NANOS);
     }
 
     /// @param patienceNanos as in [ExportCall.Door]
     OtlpGrpcServer(
-            GrpcConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
-            List<ServerServiceDefinition> others, long patienceNanos) {
-        this.config = config;
+            Config config,
+            Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
+             long patienceNanos) {
+        address = new HostPort(config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT));
+        int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
         ExportCall.Door exports = new ExportCall.Door(
                 gateway,
-                new BodyReader(config.maxMessageBytes()),
+                new BodyReader(maxMessageBytes),
                 new Failures(SOURCE, telemetry.metrics()),
                 virtualThreads,
                 patienceNanos);
-        ServerCredentials credentials = config.tls()
-                .map(tls -> tls.forGrpc(SOURCE, telemetry.audit()))
-                .orElseGet(InsecureServerCredentials::create);
-        OpenConnections open = new OpenConnections(config.maxConnections(), telemetry);
+        ServerCredentials credentials = ServerTls.forGrpc(tls, SOURCE, telemetry.audit());
+        OpenConnections open = new OpenConnections(config.get(GrpcSettings.GRPC_MAX_CONNECTIONS), telemetry);
         NettyServerBuilder builder = GrpcPort.builder(
-                new InetSocketAddress(config.bind(), config.port()),
-                GrpcConnection.around(credentials, exports, open, config.tls().isPresent()))
+                new InetSocketAddress(address.host(), address.port()),
+                GrpcConnection.around(credentials, exports, open, tls.isPresent()))
                 .executor(virtualThreads)
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)
-                .addStreamTracerFactory(new Reception.Factory(
-                        config.maxMessageBytes(), config.maxMessageBytes()))
+                .addStreamTracerFactory(new Reception.Factory(maxMessageBytes, maxMessageBytes))
                 .flowControlWindow(FLOW_CONTROL_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-                .maxRstFramesPerWindow(MAX_RESETS, RESETS_WINDOW_SECONDS)
+                .maxRstFramesPerWindow(GrpcPort.MAX_RESETS, GrpcPort.RESETS_WINDOW_SECONDS)
                 .permitKeepAliveTime(MIN_PING_SECONDS, SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, SECONDS)
@@ -120,18 +108,14 @@ public final class OtlpGrpcServer implements AutoCloseable {
                 .maxConnectionIdle(MAX_IDLE_SECONDS, SECONDS)
                 .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
-                .decompressorRegistry(Codecs.decompressors(config.maxMessageBytes()));
+                .decompressorRegistry(Codecs.decompressors(maxMessageBytes));
         loops.serve(builder);
-        List<ServerServiceDefinition> services = new ArrayList<>(others);
-        bulk = new BulkService(
-                gateway, config.maxMessageBytes(), new Failures(BulkService.SOURCE, telemetry.metrics()));
-        services.add(bulk.definition());
+        bulk = new BulkService(gateway, maxMessageBytes, new Failures(BulkService.SOURCE, telemetry.metrics()));
         health = new HealthService(Stream.concat(
                 Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
-                services.stream().map(service -> service.getServiceDescriptor().getName()))
+                Stream.of(GrpcMethod.APPEND_ROWS.service()))
                 .toList());
-        services.add(health.definition());
-        server = builder.addServices(services).build();
+        server = builder.addService(bulk.definition()).addService(health.definition()).build();
     }
 
     /// Most memory for the messages that gRPC collects: all of them together may be as large as the largest one.
@@ -139,20 +123,18 @@ public final class OtlpGrpcServer implements AutoCloseable {
         return BUFFERS_PER_BYTE * maxMessageBytes;
     }
 
-    /// Opens the door.
-    ///
-    /// @throws IOException the address cannot be bound; the message names it
+    @Override
     public void start() throws IOException {
         try {
             server.start();
         } catch (IOException e) {
             String why = e.getCause() == null ? e.getMessage() : e.getCause().getMessage();
             throw new IOException(
-                    "OTLP/gRPC cannot listen on " + config.bind() + ":" + config.port() + ": " + why, e);
+                    "OTLP/gRPC cannot listen on " + address.host() + ":" + address.port() + ": " + why, e);
         }
     }
 
-    /// The port that the server listens on. Valid after [#start].
+    @Override
     public int port() {
         return server.getPort();
     }
@@ -173,9 +155,7 @@ public final class OtlpGrpcServer implements AutoCloseable {
         return bulk.openStreams();
     }
 
-    /// Accepts no further calls, waits for those in flight, and cancels the rest after `drain`.
-    ///
-    /// @throws InterruptedException the wait was interrupted; the calls in flight have been cancelled
+    @Override
     public void close(Duration drain) throws InterruptedException {
         server.shutdown();
         health.endWatches();

@@ -5,8 +5,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -45,14 +47,15 @@ final class ConnectionLoop {
 
     /// @param isCrowded whether the door has its maximum of connections
     ConnectionLoop(
-            HttpConfig config, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded,
+            Config config,
+            Duration idleTimeout, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded,
             LeftoverLimit leftoverLimit) {
         this.leftoverLimit = leftoverLimit;
         this.exports = exports;
         this.clocks = clocks;
         this.isCrowded = isCrowded;
-        requestNanos = config.requestTimeout().toNanos();
-        idleNanos = config.idleTimeout().toNanos();
+        requestNanos = HttpSettings.requestTimeout(config).toNanos();
+        idleNanos = idleTimeout.toNanos();
         answers = new AnswerBytes(clocks);
     }
 

@@ -11,6 +11,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.util.AsciiString;
 import io.openwit.base.fairness.FairShares;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Telemetry;
@@ -42,7 +43,7 @@ final class HttpExportHandler {
     private static final AsciiString IDEMPOTENCY_KEY = AsciiString.cached("idempotency-key");
     private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
 
-    private final HttpConfig config;
+    private final int maxRequests;
     private final Gateway gateway;
     private final BrowserAccess browsers;
     private final HttpRefusals refusals;
@@ -51,16 +52,16 @@ final class HttpExportHandler {
     private final FairShares shares;
     private volatile boolean closing;
 
-    HttpExportHandler(HttpConfig config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
-        this.config = config;
+    HttpExportHandler(Config config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         this.gateway = gateway;
-        browsers = new BrowserAccess(config.allowedOrigins());
+        browsers = new BrowserAccess(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
         refusals = new HttpRefusals(telemetry.metrics(), null);
-        slots = new Semaphore(config.maxConcurrentRequests());
+        slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
         door = new HttpExport.Door(
                 gateway,
-                new BodyReader(config.maxPayloadBytes()),
+                new BodyReader(HttpSettings.maxPayloadBytes(config)),
                 new HttpDryRuns(gateway.dryRun(), refusals),
                 refusals,
                 virtualThreads,
@@ -78,7 +79,7 @@ final class HttpExportHandler {
 
     /// Waits for the requests in flight, for at most `drain`. Call it after [#refuseRequests].
     void drain(Duration drain) throws InterruptedException {
-        slots.tryAcquire(config.maxConcurrentRequests(), drain.toMillis(), MILLISECONDS);
+        slots.tryAcquire(maxRequests, drain.toMillis(), MILLISECONDS);
     }
 
     /// Answers a request at once, or admits it.
@@ -188,8 +189,8 @@ final class HttpExportHandler {
                     .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
                     .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
         }
-        if (head.length() > config.maxPayloadBytes()) {
-            return refusals.of(caller).bodyTooLarge(config.maxPayloadBytes(), json);
+        if (head.length() > door.bodies().maxBytes()) {
+            return refusals.of(caller).bodyTooLarge(door.bodies().maxBytes(), json);
         }
         Charset charset;
         try {

@@ -6,9 +6,11 @@ import static io.openwit.base.keys.ValueType.TEXT;
 import static io.openwit.base.keys.ValueType.integer;
 import static io.openwit.base.keys.ValueType.list;
 
+import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
 import io.openwit.base.tls.TlsKeys;
+import java.time.Duration;
 import java.util.List;
 
 /// The keys for the OTLP/HTTP door.
@@ -37,5 +39,28 @@ public final class HttpSettings {
                     + " stands for any text, and alone for all origins");
     public static final TlsKeys HTTP_TLS = TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
 
+    /// Metric readers send every 60 seconds and should find their connection open.
+    private static final Duration HTTP_IDLE = Duration.ofSeconds(120);
+
+    /// A connection is kept at least this much longer than a body may take to arrive, so that a stalled client gets its
+    /// 503 first.
+    private static final Duration HTTP_IDLE_BEYOND_REQUEST = Duration.ofSeconds(30);
+
     private HttpSettings() {}
+
+    public static int maxPayloadBytes(Config config) {
+        return config.get(HTTP_MAX_PAYLOAD_MB) << 20;
+    }
+
+    static Duration requestTimeout(Config config) {
+        return Duration.ofMillis(config.get(HTTP_TIMEOUT_MS));
+    }
+
+    /// How long an HTTP connection may be idle.
+    ///
+    /// @param requestTimeout for a whole body to arrive
+    public static Duration idleTimeout(Duration requestTimeout) {
+        Duration beyondRequest = requestTimeout.plus(HTTP_IDLE_BEYOND_REQUEST);
+        return beyondRequest.compareTo(HTTP_IDLE) > 0 ? beyondRequest : HTTP_IDLE;
+    }
 }

@@ -15,9 +15,12 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.NettyTls;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.door.OtlpDoor;
 import io.openwit.gateway.Gateway;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -36,14 +39,16 @@ import org.jspecify.annotations.Nullable;
 /// Design note: it uses Java's NIO, because Netty's epoll cannot pause a connection whose client has closed its side.
 ///
 /// Source: OTLP specification, "OTLP/HTTP".
-public final class OtlpHttpServer implements AutoCloseable {
+public final class OtlpHttpServer implements OtlpDoor {
     private static final int MAX_CONNECTIONS = 4096;
     private static final int MAX_CLOSE_SECONDS = 5;
 
     /// Up to this number there is one event loop for each core, because the loops also decrypt and decompress.
     private static final int MAX_LOOPS = 16;
 
-    private final HttpConfig config;
+    private final Config config;
+    private final Optional<ServerTls> tls;
+    private final Duration idleTimeout;
     private final Telemetry telemetry;
     private final Clocks clocks;
     private final Executor virtualThreads;
@@ -59,14 +64,21 @@ public final class OtlpHttpServer implements AutoCloseable {
 
     /// @param virtualThreads runs what is too slow for an event loop: dry runs, the decompression of large bodies, and
     ///     the computations of TLS handshakes
+    /// @param tls empty for a door without TLS
     public OtlpHttpServer(
-            HttpConfig config, Gateway gateway, Telemetry telemetry, Clocks clocks, Executor virtualThreads) {
-        this(config, gateway, telemetry, clocks, virtualThreads, MAX_CONNECTIONS);
+            Config config, Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Clocks clocks,
+            Executor virtualThreads) {
+        this(config, tls, gateway, telemetry, clocks, virtualThreads, MAX_CONNECTIONS,
+                HttpSettings.idleTimeout(HttpSettings.requestTimeout(config)));
     }
 
     OtlpHttpServer(
-            HttpConfig config, Gateway gateway, Telemetry telemetry, Clocks clocks, Executor virtualThreads,
-            int maxConnections) {
+            Config config,
+            Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Clocks clocks, Executor virtualThreads,
+            int maxConnections,
+            Duration idleTimeout) {
+        this.tls = tls;
+        this.idleTimeout = idleTimeout;
         this.config = config;
         this.telemetry = telemetry;
         this.clocks = clocks;
@@ -75,10 +87,10 @@ public final class OtlpHttpServer implements AutoCloseable {
         limit = new ConnectionLimit(maxConnections, telemetry);
     }
 
-    /// Opens the door.
-    ///
-    /// @throws IOException the address cannot be bound; the message names it
+    @Override
     public void start() throws IOException {
+        String host = config.get(HttpSettings.HTTP_BIND);
+        int port = config.get(HttpSettings.HTTP_PORT);
         MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
                 new DefaultThreadFactory("otlp-http", true),
@@ -95,13 +107,12 @@ public final class OtlpHttpServer implements AutoCloseable {
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .handler(limit)
                 .childHandler(connections(group))
-                .bind(new InetSocketAddress(config.bind(), config.port()))
+                .bind(new InetSocketAddress(host, port))
                 .awaitUninterruptibly();
         if (!bind.isSuccess()) {
             close();
             String why = Objects.requireNonNullElse(bind.cause().getMessage(), "Unresolved address");
-            throw new IOException(
-                    "OTLP/HTTP cannot listen on " + config.bind() + ":" + config.port() + ": " + why, bind.cause());
+            throw new IOException("OTLP/HTTP cannot listen on " + host + ":" + port + ": " + why, bind.cause());
         }
         listening = bind.channel();
     }
@@ -110,12 +121,12 @@ public final class OtlpHttpServer implements AutoCloseable {
         Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
             LeftoverLimit leftovers = new LeftoverLimit(LeftoverLimit.DOOR_BYTES / group.executorCount());
-            ConnectionLoop loop = new ConnectionLoop(config, exports, clocks, limit::isReached, leftovers);
+            ConnectionLoop loop = new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, leftovers);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }
-        Optional<NettyTls> tls =
-                config.tls().map(door -> door.forNetty(HttpExportHandler.SOURCE, telemetry.audit(), virtualThreads));
+        Optional<NettyTls> encryption =
+                tls.map(door -> door.forNetty(HttpExportHandler.SOURCE, telemetry.audit(), virtualThreads));
         return new ChannelInitializer<SocketChannel>() {
             @Override
             protected void initChannel(SocketChannel channel) {
@@ -125,19 +136,17 @@ public final class OtlpHttpServer implements AutoCloseable {
                 open.add(channel);
                 channel.closeFuture().addListener(_ -> open.remove(channel));
                 channel.config().setRecvByteBufAllocator(new ReadSizes());
-                client.open(tls);
+                client.open(encryption);
             }
         };
     }
 
-    /// The port that the server listens on. Valid after [#start].
+    @Override
     public int port() {
         return ((InetSocketAddress) Objects.requireNonNull(listening, "not started").localAddress()).getPort();
     }
 
-    /// Accepts no further connections or requests, waits for those in flight, and cuts off the rest after `drain`.
-    ///
-    /// @throws InterruptedException the wait was interrupted; the requests in flight have been cut off
+    @Override
     public void close(Duration drain) throws InterruptedException {
         exports.refuseRequests();
         try {

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.openwit.base.natives.CFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -11,9 +12,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 
 /// The functions of `librdkafka.so.1` that a consumer calls, and the layout of its structures.
 ///
@@ -89,52 +88,52 @@ final class Librdkafka {
     @SuppressWarnings("restricted")
     private final SymbolLookup symbols = SymbolLookup.libraryLookup(LIBRARY, Arena.global());
 
-    private final MethodHandle version = function("rd_kafka_version", JAVA_INT);
-    final MethodHandle versionText = function("rd_kafka_version_str", ADDRESS);
-    final MethodHandle newConfig = function("rd_kafka_conf_new", ADDRESS);
-    final MethodHandle set = function("rd_kafka_conf_set", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, SIZE);
-    final MethodHandle destroyConfig = procedure("rd_kafka_conf_destroy", ADDRESS);
-    final MethodHandle onRebalance = procedure("rd_kafka_conf_set_rebalance_cb", ADDRESS, ADDRESS);
-    final MethodHandle onCommit = procedure("rd_kafka_conf_set_offset_commit_cb", ADDRESS, ADDRESS);
-    final MethodHandle onError = procedure("rd_kafka_conf_set_error_cb", ADDRESS, ADDRESS);
-    final MethodHandle onLog = procedure("rd_kafka_conf_set_log_cb", ADDRESS, ADDRESS);
-    final MethodHandle newClient = function("rd_kafka_new", ADDRESS, JAVA_INT, ADDRESS, ADDRESS, SIZE);
-    final MethodHandle pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
-    final MethodHandle subscribe = function("rd_kafka_subscribe", JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle poll = function("rd_kafka_poll", JAVA_INT, ADDRESS, JAVA_INT);
-    final MethodHandle consume = function("rd_kafka_consumer_poll", ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle destroyMessage = procedure("rd_kafka_message_destroy", ADDRESS);
-    final MethodHandle timestamp = function("rd_kafka_message_timestamp", JAVA_LONG, ADDRESS, ADDRESS);
-    final MethodHandle headers = function("rd_kafka_message_headers", JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle header = function("rd_kafka_header_get_all", JAVA_INT, ADDRESS, SIZE, ADDRESS, ADDRESS, ADDRESS);
-    final MethodHandle topicName = function("rd_kafka_topic_name", ADDRESS, ADDRESS);
-    final MethodHandle newList = function("rd_kafka_topic_partition_list_new", ADDRESS, JAVA_INT);
-    final MethodHandle addToList = function("rd_kafka_topic_partition_list_add", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle destroyList = procedure("rd_kafka_topic_partition_list_destroy", ADDRESS);
+    private final CFunction version = function("rd_kafka_version", JAVA_INT);
+    final CFunction versionText = function("rd_kafka_version_str", ADDRESS);
+    final CFunction newConfig = function("rd_kafka_conf_new", ADDRESS);
+    final CFunction set = function("rd_kafka_conf_set", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, SIZE);
+    final CFunction destroyConfig = procedure("rd_kafka_conf_destroy", ADDRESS);
+    final CFunction onRebalance = procedure("rd_kafka_conf_set_rebalance_cb", ADDRESS, ADDRESS);
+    final CFunction onCommit = procedure("rd_kafka_conf_set_offset_commit_cb", ADDRESS, ADDRESS);
+    final CFunction onError = procedure("rd_kafka_conf_set_error_cb", ADDRESS, ADDRESS);
+    final CFunction onLog = procedure("rd_kafka_conf_set_log_cb", ADDRESS, ADDRESS);
+    final CFunction newClient = function("rd_kafka_new", ADDRESS, JAVA_INT, ADDRESS, ADDRESS, SIZE);
+    final CFunction pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
+    final CFunction subscribe = function("rd_kafka_subscribe", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction poll = function("rd_kafka_poll", JAVA_INT, ADDRESS, JAVA_INT);
+    final CFunction consume = function("rd_kafka_consumer_poll", ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction destroyMessage = procedure("rd_kafka_message_destroy", ADDRESS);
+    final CFunction timestamp = function("rd_kafka_message_timestamp", JAVA_LONG, ADDRESS, ADDRESS);
+    final CFunction headers = function("rd_kafka_message_headers", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction header = function("rd_kafka_header_get_all", JAVA_INT, ADDRESS, SIZE, ADDRESS, ADDRESS, ADDRESS);
+    final CFunction topicName = function("rd_kafka_topic_name", ADDRESS, ADDRESS);
+    final CFunction newList = function("rd_kafka_topic_partition_list_new", ADDRESS, JAVA_INT);
+    final CFunction addToList = function("rd_kafka_topic_partition_list_add", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction destroyList = procedure("rd_kafka_topic_partition_list_destroy", ADDRESS);
 
     /// `malloc` of the C library, because librdkafka frees its structures with `free`.
-    final MethodHandle allocate = function("malloc", ADDRESS, SIZE);
+    final CFunction allocate = function("malloc", ADDRESS, SIZE);
 
-    final MethodHandle assign = function("rd_kafka_assign", JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle assignMore = function("rd_kafka_incremental_assign", ADDRESS, ADDRESS, ADDRESS);
-    final MethodHandle assignFewer = function("rd_kafka_incremental_unassign", ADDRESS, ADDRESS, ADDRESS);
-    final MethodHandle assignmentLost = function("rd_kafka_assignment_lost", JAVA_INT, ADDRESS);
-    final MethodHandle pause = function("rd_kafka_pause_partitions", JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle resume = function("rd_kafka_resume_partitions", JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle seek = function("rd_kafka_seek_partitions", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle commit = function("rd_kafka_commit", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle committed = function("rd_kafka_committed", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle offsetsForTimes = function("rd_kafka_offsets_for_times", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle knownRange =
+    final CFunction assign = function("rd_kafka_assign", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction assignMore = function("rd_kafka_incremental_assign", ADDRESS, ADDRESS, ADDRESS);
+    final CFunction assignFewer = function("rd_kafka_incremental_unassign", ADDRESS, ADDRESS, ADDRESS);
+    final CFunction assignmentLost = function("rd_kafka_assignment_lost", JAVA_INT, ADDRESS);
+    final CFunction pause = function("rd_kafka_pause_partitions", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction resume = function("rd_kafka_resume_partitions", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction seek = function("rd_kafka_seek_partitions", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction commit = function("rd_kafka_commit", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction committed = function("rd_kafka_committed", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction offsetsForTimes = function("rd_kafka_offsets_for_times", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction knownRange =
             function("rd_kafka_get_watermark_offsets", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT, ADDRESS, ADDRESS);
-    final MethodHandle metadata =
+    final CFunction metadata =
             function("rd_kafka_metadata", JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
-    final MethodHandle destroyMetadata = procedure("rd_kafka_metadata_destroy", ADDRESS);
-    final MethodHandle errorWords = function("rd_kafka_err2str", ADDRESS, JAVA_INT);
-    final MethodHandle errorText = function("rd_kafka_error_string", ADDRESS, ADDRESS);
-    final MethodHandle destroyError = procedure("rd_kafka_error_destroy", ADDRESS);
-    final MethodHandle closeConsumer = function("rd_kafka_consumer_close", JAVA_INT, ADDRESS);
-    final MethodHandle destroyClient = procedure("rd_kafka_destroy", ADDRESS);
+    final CFunction destroyMetadata = procedure("rd_kafka_metadata_destroy", ADDRESS);
+    final CFunction errorWords = function("rd_kafka_err2str", ADDRESS, JAVA_INT);
+    final CFunction errorText = function("rd_kafka_error_string", ADDRESS, ADDRESS);
+    final CFunction destroyError = procedure("rd_kafka_error_destroy", ADDRESS);
+    final CFunction closeConsumer = function("rd_kafka_consumer_close", JAVA_INT, ADDRESS);
+    final CFunction destroyClient = procedure("rd_kafka_destroy", ADDRESS);
 
     /// @throws KafkaFailure the library is not installed, or too old
     static Librdkafka load() throws KafkaFailure {
@@ -150,24 +149,24 @@ final class Librdkafka {
 
     private Librdkafka() {}
 
-    private MethodHandle function(String name, MemoryLayout result, MemoryLayout... arguments) {
+    private CFunction function(String name, MemoryLayout result, MemoryLayout... arguments) {
         return handle(name, FunctionDescriptor.of(result, arguments));
     }
 
-    private MethodHandle procedure(String name, MemoryLayout... arguments) {
+    private CFunction procedure(String name, MemoryLayout... arguments) {
         return handle(name, FunctionDescriptor.ofVoid(arguments));
     }
 
     @SuppressWarnings("restricted")
-    private MethodHandle handle(String name, FunctionDescriptor type) {
+    private CFunction handle(String name, FunctionDescriptor type) {
         MemorySegment address = symbols.find(name)
                 .orElseThrow(() -> new IllegalArgumentException("it has no function " + name));
-        return linker.downcallHandle(address, type);
+        return new CFunction(linker.downcallHandle(address, type));
     }
 
     /// The timeout of a seek in the unit that this version takes.
-    int seekLimit(int millis) throws Throwable {
-        return seekLimit(millis, (int) version.invokeExact());
+    int seekLimit(int millis) {
+        return seekLimit(millis, (int) version.call());
     }
 
     static int seekLimit(int millis, int version) {
@@ -176,15 +175,12 @@ final class Librdkafka {
 
     /// Makes a method callable for the library while `arena` is open.
     ///
-    /// @param type of the method; its parameters are addresses and ints
+    /// @param method takes the client, an error code, an address and the opaque pointer
     @SuppressWarnings("restricted")
-    MemorySegment callback(Object target, MethodHandles.Lookup lookup, String method, MethodType type, Arena arena) {
-        MemoryLayout[] arguments = type.parameterList().stream()
-                .map(parameter -> parameter == int.class ? (MemoryLayout) JAVA_INT : ADDRESS)
-                .toArray(MemoryLayout[]::new);
+    MemorySegment callback(Object target, MethodHandles.Lookup lookup, String method, Arena arena) {
+        FunctionDescriptor type = FunctionDescriptor.ofVoid(ADDRESS, JAVA_INT, ADDRESS, ADDRESS);
         try {
-            return linker.upcallStub(
-                    lookup.bind(target, method, type), FunctionDescriptor.ofVoid(arguments), arena);
+            return linker.upcallStub(lookup.bind(target, method, type.toMethodType()), type, arena);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("no such method: " + method, e);
         }
@@ -204,15 +200,5 @@ final class Librdkafka {
 
     static MemorySegment pointer(MemorySegment structure, long offset) {
         return structure.get(ValueLayout.ADDRESS, offset);
-    }
-
-    /// Turns what a native call threw into an exception. Only a bug in OpenWit can cause one.
-    static RuntimeException mistake(Throwable e) {
-        if (e instanceof Error error) {
-            throw error;
-        }
-        return e instanceof RuntimeException known
-                ? known
-                : new IllegalStateException("a call to librdkafka failed", e);
     }
 }

@@ -4,12 +4,11 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.openwit.base.natives.CFunction;
 import io.openwit.door.kafka.PartitionList.Element;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -79,20 +78,20 @@ final class LibrdkafkaClient implements KafkaClient {
         topics = Pattern.compile(subscription);
         try {
             client = open(properties, arena);
-            int error = (int) library.pollConsumer.invokeExact(client);
+            int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
             try (PartitionList list = new PartitionList(library, List.of(new Partition(subscription, -1)), Map.of())) {
-                check((int) library.subscribe.invokeExact(client, list.handle), "subscribe to " + subscription);
+                check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
             }
-        } catch (Throwable e) {
+        } catch (KafkaFailure | RuntimeException | Error e) {
             arena.close();
-            throw failure(e);
+            throw e;
         }
     }
 
     /// @param arena outlives the client that this opens
-    private MemorySegment open(Map<String, String> properties, Arena arena) throws Throwable {
-        MemorySegment config = (MemorySegment) library.newConfig.invokeExact();
+    private MemorySegment open(Map<String, String> properties, Arena arena) throws KafkaFailure {
+        MemorySegment config = (MemorySegment) library.newConfig.call();
         MemorySegment why = arena.allocate(ERROR_BYTES);
         try {
             for (Map.Entry<String, String> property : properties.entrySet()) {
@@ -102,29 +101,26 @@ final class LibrdkafkaClient implements KafkaClient {
             set(config, "auto.offset.reset", "error", why);
             set(config, "enable.partition.eof", "true", why); // calls Receiver.reached at the end of a partition
         } catch (KafkaFailure e) {
-            library.destroyConfig.invokeExact(config);
+            library.destroyConfig.call(config);
             throw e;
         }
         MethodHandles.Lookup lookup = MethodHandles.lookup();
-        library.onRebalance.invokeExact(config, library.callback(this, lookup, "rebalance", MethodType.methodType(
-                void.class, MemorySegment.class, int.class, MemorySegment.class, MemorySegment.class), arena));
-        library.onCommit.invokeExact(config, library.callback(this, lookup, "committed", MethodType.methodType(
-                void.class, MemorySegment.class, int.class, MemorySegment.class, MemorySegment.class), arena));
-        library.onError.invokeExact(config, library.callback(this, lookup, "noteTrouble", MethodType.methodType(
-                void.class, MemorySegment.class, int.class, MemorySegment.class, MemorySegment.class), arena));
-        library.onLog.invokeExact(config, MemorySegment.NULL); // the error callback has the same messages
+        library.onRebalance.call(config, library.callback(this, lookup, "rebalance", arena));
+        library.onCommit.call(config, library.callback(this, lookup, "committed", arena));
+        library.onError.call(config, library.callback(this, lookup, "noteTrouble", arena));
+        library.onLog.call(config, MemorySegment.NULL); // the error callback has the same messages
         MemorySegment opened =
-                (MemorySegment) library.newClient.invokeExact(Librdkafka.CONSUMER, config, why, (long) ERROR_BYTES);
+                (MemorySegment) library.newClient.call(Librdkafka.CONSUMER, config, why, (long) ERROR_BYTES);
         if (opened.address() == 0) {
-            library.destroyConfig.invokeExact(config);
+            library.destroyConfig.call(config);
             throw new KafkaFailure(why.getString(0));
         }
         return opened;
     }
 
-    private void set(MemorySegment config, String name, String value, MemorySegment why) throws Throwable {
+    private void set(MemorySegment config, String name, String value, MemorySegment why) throws KafkaFailure {
         try (Arena call = Arena.ofConfined()) {
-            int result = (int) library.set.invokeExact(
+            int result = (int) library.set.call(
                     config, call.allocateFrom(name), call.allocateFrom(value), why, (long) ERROR_BYTES);
             // A library that does not know this property has the classic protocol only.
             boolean isNeedless = result == Librdkafka.CONF_UNKNOWN && name.equals(KafkaClients.PROTOCOL);
@@ -139,11 +135,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public String name() {
-        try {
-            return "librdkafka " + Librdkafka.text((MemorySegment) library.versionText.invokeExact());
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
-        }
+        return "librdkafka " + Librdkafka.text((MemorySegment) library.versionText.call());
     }
 
     // --- called by the library, during a poll or close
@@ -166,7 +158,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 return;
             }
             boolean lost =
-                    what != Librdkafka.REVOKE_PARTITIONS || (int) library.assignmentLost.invokeExact(client) != 0;
+                    what != Librdkafka.REVOKE_PARTITIONS || (int) library.assignmentLost.call(client) != 0;
             try {
                 if (to != null) {
                     to.revoked(theirs, lost);
@@ -175,7 +167,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 // Runs even if the receiver fails, as the whole group waits for it.
                 leave(theirs.stream().filter(taken::contains).toList());
                 if (what != Librdkafka.REVOKE_PARTITIONS) {
-                    int _ = (int) library.assign.invokeExact(client, MemorySegment.NULL);
+                    library.assign.call(client, MemorySegment.NULL);
                     taken.clear();
                 }
             }
@@ -228,20 +220,23 @@ final class LibrdkafkaClient implements KafkaClient {
         }
         receiver = to;
         try {
-            MemorySegment message = (MemorySegment) library.consume.invokeExact(client, (int) limit.toMillis());
+            MemorySegment message =
+                    (MemorySegment) library.consume.handle().invokeExact(client, (int) limit.toMillis());
             for (int records = 1; message.address() != 0; records++) {
                 try {
                     read(Librdkafka.at(message, Librdkafka.MESSAGE_BYTES), to);
                 } finally {
-                    library.destroyMessage.invokeExact(message);
+                    library.destroyMessage.handle().invokeExact(message);
                 }
                 if (records == MAX_RECORDS) {
                     return;
                 }
-                message = (MemorySegment) library.consume.invokeExact(client, 0);
+                message = (MemorySegment) library.consume.handle().invokeExact(client, 0);
             }
+        } catch (KafkaFailure e) {
+            throw e;
         } catch (Throwable e) {
-            throw failure(e);
+            throw CFunction.mistake(e);
         }
     }
 
@@ -251,7 +246,7 @@ final class LibrdkafkaClient implements KafkaClient {
         Partition partition = topic.address() == 0
                 ? new Partition("", -1)
                 : new Partition(
-                        Librdkafka.text((MemorySegment) library.topicName.invokeExact(topic)),
+                        Librdkafka.text((MemorySegment) library.topicName.handle().invokeExact(topic)),
                         message.get(JAVA_INT, Librdkafka.MESSAGE_PARTITION));
         if (error == Librdkafka.PARTITION_EOF) {
             troubled.remove(partition);
@@ -301,39 +296,29 @@ final class LibrdkafkaClient implements KafkaClient {
         }
         try (PartitionList list = list(List.of(partition), Map.of())) {
             // It fails only if the group has taken the partition away.
-            int _ = (int) library.pause.invokeExact(client, list.handle);
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
+            library.pause.call(client, list.handle);
         }
     }
 
     @Override
     public void resume(Partition partition, long offset) throws KafkaFailure {
         if (!taken.contains(partition)) {
-            try {
-                take(List.of(partition), Map.of(partition, offset));
-            } catch (Throwable e) {
-                throw failure(e);
-            }
+            take(List.of(partition), Map.of(partition, offset));
             return;
         }
         try (PartitionList list = list(List.of(partition), Map.of(partition, offset))) {
             // The seek comes last, as a resume goes back to where the partition was paused.
-            check((int) library.resume.invokeExact(client, list.handle), "resume " + partition);
+            check((int) library.resume.call(client, list.handle), "resume " + partition);
             int limit = library.seekLimit(ANSWER_LIMIT_MILLIS);
-            check((MemorySegment) library.seek.invokeExact(client, list.handle, limit));
+            check((MemorySegment) library.seek.call(client, list.handle, limit));
             check(list.elements().getFirst().error(), "seek in " + partition);
-        } catch (Throwable e) {
-            throw failure(e);
         }
     }
 
     @Override
     public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
         try (PartitionList list = new PartitionList(library, progress)) {
-            check((int) library.commit.invokeExact(client, list.handle, wait ? 0 : 1), "commit");
-        } catch (Throwable e) {
-            throw failure(e);
+            check((int) library.commit.call(client, list.handle, wait ? 0 : 1), "commit");
         }
     }
 
@@ -371,14 +356,12 @@ final class LibrdkafkaClient implements KafkaClient {
         try (Arena its = Arena.ofShared()) {
             MemorySegment asking = open(uncommitted, its);
             try {
-                int _ = (int) library.poll.invokeExact(asking, 0); // fetches the token for a login with OAUTHBEARER
+                library.poll.call(asking, 0); // fetches the token for a login with OAUTHBEARER
                 return ask(asking, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks").stream()
                         .collect(Collectors.toMap(Element::partition, Element::offset));
             } finally {
-                library.destroyClient.invokeExact(asking);
+                library.destroyClient.call(asking);
             }
-        } catch (Throwable e) {
-            throw failure(e);
         }
     }
 
@@ -389,21 +372,19 @@ final class LibrdkafkaClient implements KafkaClient {
     /// @param what names the request in messages
     /// @return in the order of the partitions
     private List<Element> ask(
-            MemorySegment client, MethodHandle question, Collection<Partition> partitions, long offset, String what)
+            MemorySegment client, CFunction question, Collection<Partition> partitions, long offset, String what)
             throws KafkaFailure {
         if (partitions.isEmpty()) {
             return List.of();
         }
         Map<Partition, Long> offsets = partitions.stream().collect(Collectors.toMap(each -> each, _ -> offset));
         try (PartitionList list = list(partitions, offsets)) {
-            check((int) question.invokeExact(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
+            check((int) question.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
             List<Element> answers = list.elements();
             for (Element element : answers) {
                 check(element.error(), what + " of " + element.partition());
             }
             return answers;
-        } catch (Throwable e) {
-            throw failure(e);
         }
     }
 
@@ -417,12 +398,10 @@ final class LibrdkafkaClient implements KafkaClient {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment low = call.allocate(JAVA_LONG);
             MemorySegment high = call.allocate(JAVA_LONG);
-            int error = (int) library.knownRange.invokeExact(
+            int error = (int) library.knownRange.call(
                     client, call.allocateFrom(partition.topic()), partition.number(), low, high);
             long end = high.get(JAVA_LONG, 0);
             return error == Librdkafka.NO_ERROR && end >= 0 ? OptionalLong.of(end) : OptionalLong.empty();
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
         }
     }
 
@@ -441,7 +420,7 @@ final class LibrdkafkaClient implements KafkaClient {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment found = call.allocate(ADDRESS);
             int millis = (int) limit.toMillis();
-            int error = (int) library.metadata.invokeExact(client, 1, MemorySegment.NULL, found, millis);
+            int error = (int) library.metadata.call(client, 1, MemorySegment.NULL, found, millis);
             check(error, "the brokers do not answer");
             MemorySegment metadata =
                     Librdkafka.at(found.get(ADDRESS, 0), Librdkafka.METADATA_TOPICS + ADDRESS.byteSize());
@@ -452,14 +431,12 @@ final class LibrdkafkaClient implements KafkaClient {
             for (int i = 0; i < count; i++) {
                 names.add(Librdkafka.text(Librdkafka.pointer(all, i * Librdkafka.METADATA_TOPIC_BYTES)));
             }
-            library.destroyMetadata.invokeExact(found.get(ADDRESS, 0));
+            library.destroyMetadata.call(found.get(ADDRESS, 0));
             trouble = ""; // the connection works again
             if (!refusal.isEmpty()) {
                 throw new KafkaFailure(refusal);
             }
             return names.stream().filter(topics.asMatchPredicate()).toList();
-        } catch (Throwable e) {
-            throw failure(e);
         }
     }
 
@@ -471,23 +448,19 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public void close() {
         queries.close();
-        try {
-            hearGroup();
-            int _ = (int) library.closeConsumer.invokeExact(client);
-            library.destroyClient.invokeExact(client);
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
-        }
+        hearGroup();
+        library.closeConsumer.call(client);
+        library.destroyClient.call(client);
         arena.close();
     }
 
     /// Drops the fetched records and serves rebalances, until neither has come for [#QUIET_MILLIS].
-    private void hearGroup() throws Throwable {
+    private void hearGroup() {
         for (int polls = 0; polls < MAX_LAST_POLLS; polls++) {
             rebalanced = false;
-            MemorySegment message = (MemorySegment) library.consume.invokeExact(client, QUIET_MILLIS);
+            MemorySegment message = (MemorySegment) library.consume.call(client, QUIET_MILLIS);
             if (message.address() != 0) {
-                library.destroyMessage.invokeExact(message);
+                library.destroyMessage.call(message);
             } else if (!rebalanced) {
                 return;
             }
@@ -495,21 +468,21 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     /// Begins to read partitions, each from its offset.
-    private void take(List<Partition> partitions, Map<Partition, Long> offsets) throws Throwable {
+    private void take(List<Partition> partitions, Map<Partition, Long> offsets) throws KafkaFailure {
         try (PartitionList list = list(partitions, offsets)) {
-            check((MemorySegment) library.assignMore.invokeExact(client, list.handle));
+            check((MemorySegment) library.assignMore.call(client, list.handle));
             taken.addAll(partitions);
         }
     }
 
     /// Stops reading partitions.
-    private void leave(List<Partition> partitions) throws Throwable {
+    private void leave(List<Partition> partitions) throws KafkaFailure {
         try (PartitionList list = list(partitions, Map.of())) {
             partitions.forEach(taken::remove);
             partitions.forEach(troubled::remove);
             // Otherwise the library would keep the partition paused when the group assigns it again.
-            int _ = (int) library.resume.invokeExact(client, list.handle);
-            check((MemorySegment) library.assignFewer.invokeExact(client, list.handle));
+            library.resume.call(client, list.handle);
+            check((MemorySegment) library.assignFewer.call(client, list.handle));
         }
     }
 
@@ -519,7 +492,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     // --- errors
 
-    private void check(int error, String what) throws Throwable {
+    private void check(int error, String what) throws KafkaFailure {
         if (error != Librdkafka.NO_ERROR) {
             throw failure(error, what + ": " + words(error) + (trouble.isEmpty() ? "" : ": " + trouble));
         }
@@ -529,23 +502,15 @@ final class LibrdkafkaClient implements KafkaClient {
         return new KafkaFailure(words, null, error == Librdkafka.OFFSET_METADATA_TOO_LARGE);
     }
 
-    private void check(MemorySegment error) throws Throwable {
+    private void check(MemorySegment error) throws KafkaFailure {
         if (error.address() != 0) {
-            String words = Librdkafka.text((MemorySegment) library.errorText.invokeExact(error));
-            library.destroyError.invokeExact(error);
+            String words = Librdkafka.text((MemorySegment) library.errorText.call(error));
+            library.destroyError.call(error);
             throw new KafkaFailure(words);
         }
     }
 
-    private String words(int error) throws Throwable {
-        return Librdkafka.text((MemorySegment) library.errorWords.invokeExact(error));
-    }
-
-    /// @return a failure of Kafka; a mistake of ours is thrown
-    private static KafkaFailure failure(Throwable e) {
-        if (e instanceof KafkaFailure known) {
-            return known;
-        }
-        throw Librdkafka.mistake(e);
+    private String words(int error) {
+        return Librdkafka.text((MemorySegment) library.errorWords.call(error));
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.door.kafka;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.openwit.base.natives.CFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -12,23 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A record in librdkafka's memory. Nothing is copied until a caller asks for it.
-final class LibrdkafkaRecord implements KafkaRecord {
-    private final Librdkafka library;
-    private final MemorySegment message;
-    private final Partition partition;
-
-    /// @param message of the library; it is valid until the client destroys it
-    LibrdkafkaRecord(Librdkafka library, MemorySegment message, Partition partition) {
-        this.library = library;
-        this.message = message;
-        this.partition = partition;
-    }
-
-    @Override
-    public Partition partition() {
-        return partition;
-    }
-
+///
+/// @param message of the library; it is valid until the client destroys it
+record LibrdkafkaRecord(Librdkafka library, MemorySegment message, Partition partition) implements KafkaRecord {
     @Override
     public long offset() {
         return message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET);
@@ -37,9 +24,9 @@ final class LibrdkafkaRecord implements KafkaRecord {
     @Override
     public long timeMillis() {
         try {
-            return (long) library.timestamp.invokeExact(message, MemorySegment.NULL);
+            return (long) library.timestamp.handle().invokeExact(message, MemorySegment.NULL);
         } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
+            throw CFunction.mistake(e);
         }
     }
 
@@ -65,7 +52,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
         List<Header> found = new ArrayList<>();
         try (Arena call = Arena.ofConfined()) {
             MemorySegment list = call.allocate(ADDRESS);
-            if ((int) library.headers.invokeExact(message, list) != Librdkafka.NO_ERROR) {
+            if ((int) library.headers.handle().invokeExact(message, list) != Librdkafka.NO_ERROR) {
                 return found;
             }
             MemorySegment name = call.allocate(ADDRESS);
@@ -73,7 +60,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
             MemorySegment size = call.allocate(JAVA_LONG);
             MemorySegment headers = list.get(ADDRESS, 0);
             for (long i = 0;
-                    (int) library.header.invokeExact(headers, i, name, value, size) == Librdkafka.NO_ERROR;
+                    (int) library.header.handle().invokeExact(headers, i, name, value, size) == Librdkafka.NO_ERROR;
                     i++) {
                 MemorySegment bytes = value.get(ADDRESS, 0);
                 found.add(new Header(
@@ -84,7 +71,7 @@ final class LibrdkafkaRecord implements KafkaRecord {
             }
             return found;
         } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
+            throw CFunction.mistake(e);
         }
     }
 }

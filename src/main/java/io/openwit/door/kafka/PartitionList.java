@@ -49,23 +49,17 @@ final class PartitionList implements AutoCloseable {
 
     private PartitionList(Librdkafka library, int size) {
         this.library = library;
-        try {
-            handle = (MemorySegment) library.newList.invokeExact(size);
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
-        }
+        handle = (MemorySegment) library.newList.call(size);
     }
 
     private MemorySegment add(Partition partition, long offset) {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment element = Librdkafka.at(
-                    (MemorySegment) library.addToList.invokeExact(
+                    (MemorySegment) library.addToList.call(
                             handle, call.allocateFrom(partition.topic()), partition.number()),
                     Librdkafka.ELEMENT_BYTES);
             element.set(JAVA_LONG, Librdkafka.ELEMENT_OFFSET, offset);
             return element;
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
         }
     }
 
@@ -74,12 +68,8 @@ final class PartitionList implements AutoCloseable {
         if (text.byteSize() == 0) {
             return MemorySegment.NULL;
         }
-        try {
-            MemorySegment copy = (MemorySegment) library.allocate.invokeExact(text.byteSize());
-            return Librdkafka.at(copy, text.byteSize()).copyFrom(text);
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
-        }
+        MemorySegment copy = (MemorySegment) library.allocate.call(text.byteSize());
+        return Librdkafka.at(copy, text.byteSize()).copyFrom(text);
     }
 
     /// The partitions with their current values.
@@ -114,10 +104,6 @@ final class PartitionList implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            library.destroyList.invokeExact(handle);
-        } catch (Throwable e) {
-            throw Librdkafka.mistake(e);
-        }
+        library.destroyList.call(handle);
     }
 }

@@ -90,10 +90,6 @@ public final class TopicRule {
         return regex.matcher(topic).matches();
     }
 
-    PayloadFormat format() {
-        return format;
-    }
-
     boolean stopsOnError() {
         return stopsOnError;
     }

@@ -4,14 +4,13 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.ArrayDeque;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The server's end of a stream in which each request gets one answer, in the order of the requests.
 ///
-/// The lock guards all state and all sending. The next request is asked for only when the last one has been copied, the
+/// Its lock guards all state and all sending. The next request is asked for only when the last one has been copied, the
 /// client reads its answers, and there is room. Thread-safe.
 ///
 /// @param <A> the type of the answers
@@ -19,7 +18,6 @@ public final class AnsweredStream<A> {
     private final ServerCall<?, A> call;
     private final BooleanSupplier hasRoom;
     private final Consumer<Boolean> onPause;
-    private final ReentrantLock lock = new ReentrantLock();
     /// One for each request without an answer, in the order of arrival.
     private final ArrayDeque<Slot<A>> slots = new ArrayDeque<>();
 
@@ -59,72 +57,47 @@ public final class AnsweredStream<A> {
     /// Opens the stream for the client.
     ///
     /// @param first sent before any answer; null for none
-    public void begin(@Nullable A first) {
-        lock.lock();
-        try {
-            call.sendHeaders(new Metadata());
-            if (first != null) {
-                call.sendMessage(first);
-            }
-        } finally {
-            lock.unlock();
+    public synchronized void begin(@Nullable A first) {
+        call.sendHeaders(new Metadata());
+        if (first != null) {
+            call.sendMessage(first);
         }
         readOn();
     }
 
     /// Asks for the next request, if it may be read now.
-    public void readOn() {
-        lock.lock();
-        try {
-            if (asked || halfClosed || last != null || ended) {
-                return;
-            }
-            boolean mayRead = call.isReady() && hasRoom.getAsBoolean();
-            if (paused == mayRead) {
-                paused = !mayRead;
-                onPause.accept(paused);
-            }
-            if (mayRead) {
-                asked = true;
-                call.request(1);
-            }
-        } finally {
-            lock.unlock();
+    public synchronized void readOn() {
+        if (asked || halfClosed || last != null || ended) {
+            return;
+        }
+        boolean mayRead = call.isReady() && hasRoom.getAsBoolean();
+        if (paused == mayRead) {
+            paused = !mayRead;
+            onPause.accept(paused);
+        }
+        if (mayRead) {
+            asked = true;
+            call.request(1);
         }
     }
 
     /// Whether the stream waits for its client: to read answers, or to read the end of the stream. Also true while
     /// there is no room.
-    public boolean isWaiting() {
-        lock.lock();
-        try {
-            return ended || !call.isReady() || paused && !halfClosed && last == null;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized boolean isWaiting() {
+        return ended || !call.isReady() || paused && !halfClosed && last == null;
     }
 
     /// Takes note of a request that has arrived. The caller copies it, and then calls [#copied].
-    public Slot<A> arrived() {
+    public synchronized Slot<A> arrived() {
         Slot<A> slot = new Slot<>();
-        lock.lock();
-        try {
-            slots.add(slot);
-        } finally {
-            lock.unlock();
-        }
+        slots.add(slot);
         return slot;
     }
 
     /// The last request has been copied. Asks for the next one, if it may be read now.
-    public void copied() {
-        lock.lock();
-        try {
-            asked = false;
-            readOn();
-        } finally {
-            lock.unlock();
-        }
+    public synchronized void copied() {
+        asked = false;
+        readOn();
     }
 
     /// Sets the answer to a request. It is sent after the answers to all earlier requests.
@@ -135,81 +108,56 @@ public final class AnsweredStream<A> {
     /// Sets the answer to a request.
     ///
     /// @param onSent called with the lock when the answer is sent; never if the stream ends before that
-    public void answer(Slot<A> slot, A answer, Runnable onSent) {
-        lock.lock();
-        try {
-            slot.answer = answer;
-            slot.onSent = onSent;
-            for (Slot<A> first = slots.peek(); first != null; first = slots.peek()) {
-                A next = first.answer;
-                if (next == null) {
-                    break;
-                }
-                slots.remove();
-                if (!ended) {
-                    call.sendMessage(next);
-                    first.onSent.run();
-                }
+    public synchronized void answer(Slot<A> slot, A answer, Runnable onSent) {
+        slot.answer = answer;
+        slot.onSent = onSent;
+        for (Slot<A> first = slots.peek(); first != null; first = slots.peek()) {
+            A next = first.answer;
+            if (next == null) {
+                break;
             }
-            endIfDone();
-        } finally {
-            lock.unlock();
+            slots.remove();
+            if (!ended) {
+                call.sendMessage(next);
+                first.onSent.run();
+            }
         }
+        endIfDone();
     }
 
     /// The client sends no more requests. The stream ends after the last answer.
-    public void halfClosed() {
-        lock.lock();
-        try {
-            halfClosed = true;
-            endIfDone();
-        } finally {
-            lock.unlock();
-        }
+    public synchronized void halfClosed() {
+        halfClosed = true;
+        endIfDone();
     }
 
     /// Reads no more requests, answers those that have arrived, and then ends the stream with this status.
     ///
     /// @return false if the stream was already ending
-    public boolean finish(Status status) {
-        lock.lock();
-        try {
-            if (last != null || ended) {
-                return false;
-            }
-            last = status;
-            endIfDone();
-            return true;
-        } finally {
-            lock.unlock();
+    public synchronized boolean finish(Status status) {
+        if (last != null || ended) {
+            return false;
         }
+        last = status;
+        endIfDone();
+        return true;
     }
 
     /// Ends the stream at once. Requests without an answer get none.
     ///
     /// @return false if the stream has already ended
-    public boolean fail(Status status, Metadata trailers) {
-        lock.lock();
-        try {
-            if (ended) {
-                return false;
-            }
-            ended = true;
-            call.close(status, trailers);
-            return true;
-        } finally {
-            lock.unlock();
+    public synchronized boolean fail(Status status, Metadata trailers) {
+        if (ended) {
+            return false;
         }
+        ended = true;
+        call.close(status, trailers);
+        return true;
     }
 
     /// The client has ended the stream, or the connection is lost.
-    public void cancelled() {
-        lock.lock();
-        try {
-            ended = true;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized void cancelled() {
+        ended = true;
     }
 
     private void endIfDone() {

@@ -1,11 +1,12 @@
 package io.openwit.wire.bulk;
 
-import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
-import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
@@ -20,6 +21,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.IntToLongFunction;
 
 /// What the ingest node sends: first its name and key, then a response to each request, as `bulk.proto` says.
 sealed interface AppendResponse {
@@ -120,14 +124,11 @@ sealed interface AppendResponse {
         try {
             CodedInputStream in = CodedInputStream.newInstance(message);
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                switch (tag) {
-                    case HELLO << 3 | WIRETYPE_LENGTH_DELIMITED -> response = hello(nested(in));
-                    case ACCEPTED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(accepted(nested(in)));
-                    case REJECTED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(rejected(nested(in)));
-                    case THROTTLED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(throttled(nested(in)));
-                    case UNAVAILABLE << 3 | WIRETYPE_LENGTH_DELIMITED -> response = new Answer(unavailable(nested(in)));
-                    case RECOGNISED << 3 | WIRETYPE_LENGTH_DELIMITED -> response = recognised(nested(in));
-                    default -> in.skipField(tag);
+                int kind = WireFormat.getTagFieldNumber(tag);
+                if (kind <= RECOGNISED && WireFormat.getTagWireType(tag) == WIRETYPE_LENGTH_DELIMITED) {
+                    response = read(kind, UnknownFieldSet.parseFrom(in.readBytes()));
+                } else {
+                    in.skipField(tag); // a later release may send more fields
                 }
             }
         } catch (IOException | IllegalArgumentException | ArithmeticException e) {
@@ -139,90 +140,33 @@ sealed interface AppendResponse {
         return response;
     }
 
-    private static CodedInputStream nested(CodedInputStream in) throws IOException {
-        return CodedInputStream.newInstance(in.readByteArray());
+    private static AppendResponse read(int kind, UnknownFieldSet fields) throws MalformedBatchException {
+        IntToLongFunction number = field -> last(fields.getField(field).getVarintList(), 0L);
+        IntToLongFunction fixed = field -> last(fields.getField(field).getFixed64List(), 0L);
+        IntFunction<ByteString> bytes =
+                field -> last(fields.getField(field).getLengthDelimitedList(), ByteString.EMPTY);
+        IntFunction<String> text = field -> bytes.apply(field).toStringUtf8();
+        return switch (kind) {
+            case HELLO -> new Hello(
+                    new NodeId(text.apply(HELLO_NODE)),
+                    new FingerprintKey(fixed.applyAsLong(HELLO_KEY_HIGH), fixed.applyAsLong(HELLO_KEY_LOW)));
+            case ACCEPTED -> new Answer(new Accepted(
+                    number.applyAsLong(ACCEPTED_ROWS), number.applyAsLong(ACCEPTED_DUPLICATES),
+                    number.applyAsLong(ACCEPTED_REJECTED), text.apply(ACCEPTED_NOTICE)));
+            case REJECTED -> new Answer(
+                    new Rejected(refusal(number.applyAsLong(REJECTED_REFUSAL)), text.apply(REJECTED_DETAIL)));
+            case THROTTLED -> new Answer(new Throttled(
+                    number.applyAsLong(THROTTLED_OVER_QUOTA) != 0,
+                    Duration.ofNanos(number.applyAsLong(THROTTLED_RETRY_AFTER_NANOS)), text.apply(THROTTLED_DETAIL)));
+            case UNAVAILABLE -> new Answer(new Unavailable(text.apply(UNAVAILABLE_DETAIL)));
+            case RECOGNISED -> new Recognised(ByteBuffer.wrap(bytes.apply(RECOGNISED_MASK).toByteArray()));
+            default -> throw new IllegalArgumentException("no kind of response: " + kind);
+        };
     }
 
-    private static Hello hello(CodedInputStream in) throws IOException {
-        String node = "";
-        long high = 0;
-        long low = 0;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case HELLO_NODE << 3 | WIRETYPE_LENGTH_DELIMITED -> node = in.readString();
-                case HELLO_KEY_HIGH << 3 | WIRETYPE_FIXED64 -> high = in.readFixed64();
-                case HELLO_KEY_LOW << 3 | WIRETYPE_FIXED64 -> low = in.readFixed64();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Hello(new NodeId(node), new FingerprintKey(high, low));
-    }
-
-    private static Accepted accepted(CodedInputStream in) throws IOException {
-        long rows = 0;
-        long duplicates = 0;
-        long rejected = 0;
-        String reason = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case ACCEPTED_ROWS << 3 | WIRETYPE_VARINT -> rows = in.readUInt64();
-                case ACCEPTED_DUPLICATES << 3 | WIRETYPE_VARINT -> duplicates = in.readUInt64();
-                case ACCEPTED_REJECTED << 3 | WIRETYPE_VARINT -> rejected = in.readUInt64();
-                case ACCEPTED_NOTICE << 3 | WIRETYPE_LENGTH_DELIMITED -> reason = in.readString();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Accepted(rows, duplicates, rejected, reason);
-    }
-
-    private static Rejected rejected(CodedInputStream in) throws IOException, MalformedBatchException {
-        long refusal = 0;
-        String detail = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case REJECTED_REFUSAL << 3 | WIRETYPE_VARINT -> refusal = in.readUInt64();
-                case REJECTED_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Rejected(refusal(refusal), detail);
-    }
-
-    private static Throttled throttled(CodedInputStream in) throws IOException {
-        boolean overQuota = false;
-        long nanos = 0;
-        String detail = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case THROTTLED_OVER_QUOTA << 3 | WIRETYPE_VARINT -> overQuota = in.readBool();
-                case THROTTLED_RETRY_AFTER_NANOS << 3 | WIRETYPE_VARINT -> nanos = in.readUInt64();
-                case THROTTLED_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Throttled(overQuota, Duration.ofNanos(nanos), detail);
-    }
-
-    private static Unavailable unavailable(CodedInputStream in) throws IOException {
-        String detail = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case UNAVAILABLE_DETAIL << 3 | WIRETYPE_LENGTH_DELIMITED -> detail = in.readString();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Unavailable(detail);
-    }
-
-    private static Recognised recognised(CodedInputStream in) throws IOException {
-        ByteBuffer mask = ByteBuffer.allocate(0);
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case RECOGNISED_MASK << 3 | WIRETYPE_LENGTH_DELIMITED -> mask = in.readByteBuffer();
-                default -> in.skipField(tag);
-            }
-        }
-        return new Recognised(mask);
+    /// In protobuf, the last value of a field counts.
+    private static <T> T last(List<T> values, T absent) {
+        return values.isEmpty() ? absent : values.getLast();
     }
 
     private static int number(Refusal refusal) {

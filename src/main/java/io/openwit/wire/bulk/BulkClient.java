@@ -6,13 +6,11 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettySslContextChannelCredentials;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
-import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Refusal;
@@ -66,9 +64,6 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
 
     private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
-    /// The longest sleep of [#awaitHello] between two looks.
-    private static final long LOOK_NANOS = 100_000_000L;
-
     private static final Logger LOG = Logger.getLogger(BulkClient.class.getName());
 
     private final BulkClientConfig config;
@@ -79,7 +74,6 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private final QuestionClient questions;
     private final NodeHealth health;
     private final HangWatch hangs;
-    private final Duration helloTimeout;
     private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable ClientStream stream;
@@ -111,18 +105,6 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
             Telemetry telemetry,
             Executor virtualThreads,
             RandomGenerator random) {
-        this(config, clocks, telemetry, virtualThreads, random, HangWatch.HELLO_TIMEOUT);
-    }
-
-    /// @param helloTimeout after which a node hangs that also does not answer batches
-    BulkClient(
-            BulkClientConfig config,
-            Clocks clocks,
-            Telemetry telemetry,
-            Executor virtualThreads,
-            RandomGenerator random,
-            Duration helloTimeout) {
-        this.helloTimeout = helloTimeout;
         this.config = config;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -251,44 +233,9 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         return present != null && present.alive();
     }
 
-    /// Waits until the node has sent its first hello, and connects if there is no stream.
-    ///
-    /// @return whether it has
-    public boolean awaitHello(Duration limit) throws InterruptedException {
-        long start = clocks.monotonicNanos();
-        while (hello == null && clocks.monotonicNanos() - start < limit.toNanos() && !closed) {
-            if (liveStream() == null) {
-                TimeUnit.NANOSECONDS.sleep(Math.clamp(retryNanos - clocks.monotonicNanos(), 1, LOOK_NANOS));
-            }
-        }
-        return hello != null;
-    }
-
-    /// Whether the node has sent a hello.
-    public boolean isKnown() {
-        return hello != null;
-    }
-
-    /// The key of all fingerprints, from the node's first hello.
-    ///
-    /// @throws IllegalStateException there was no hello yet
-    public FingerprintKey fingerprintKey() {
-        return said().key();
-    }
-
-    /// The node's name.
-    ///
-    /// @throws IllegalStateException there was no hello yet
-    public NodeId nodeId() {
-        return said().node();
-    }
-
-    private Hello said() {
-        Hello said = hello;
-        if (said == null) {
-            throw new IllegalStateException("ingest node " + config.address() + " has not said hello: " + failure);
-        }
-        return said;
+    /// The key of all fingerprints, from the node's first hello; empty until then.
+    public Optional<FingerprintKey> fingerprintKey() {
+        return Optional.ofNullable(hello).map(Hello::key);
     }
 
     /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout. If other nodes
@@ -374,11 +321,11 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         }
     }
 
-    /// Whether the node answers a further stream. This takes at most [#helloTimeout].
+    /// Whether the node answers a further stream. This takes at most [BulkClientConfig#helloTimeout].
     private boolean saysHello() {
         ClientStream further = newStream();
         try {
-            further.open(headers(), helloTimeout);
+            further.open(headers(), config.helloTimeout());
             further.giveUp("the node has said hello");
             return true;
         } catch (StreamFailedException | UncheckedIOException e) {
@@ -474,7 +421,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     }
 
     private void pause() {
-        long pauseNanos = new Backoff(config.minBackoff(), config.maxBackoff()).pauseNanos(failures);
+        long pauseNanos = config.backoff().pauseNanos(failures);
         retryNanos = clocks.monotonicNanos() + (long) (pauseNanos * (0.5 + random.nextDouble()));
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.wire.bulk;
 
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.tls.ClientTls;
 import java.time.Duration;
@@ -14,8 +15,8 @@ import java.util.function.Supplier;
 /// @param answerTimeout how long a batch waits for room, and then for its answer; if no answer comes, the stream is
 ///     ended
 /// @param connectTimeout how long connecting may take, including the node's hello
-/// @param minBackoff the average pause after the first failed attempt; it doubles with every further one
-/// @param maxBackoff the longest average pause
+/// @param helloTimeout after which a node hangs that also does not answer batches
+/// @param backoff the average pauses between attempts to connect
 /// @param tls empty for a node without TLS
 /// @param node the node that is expected at the address; empty if any node will do
 public record BulkClientConfig(
@@ -25,8 +26,8 @@ public record BulkClientConfig(
         long maxBytesInFlight,
         Duration answerTimeout,
         Duration connectTimeout,
-        Duration minBackoff,
-        Duration maxBackoff,
+        Duration helloTimeout,
+        Backoff backoff,
         Optional<ClientTls> tls,
         Optional<NodeId> node) {
     public static final long DEFAULT_MAX_BYTES_IN_FLIGHT = 16L << 20;
@@ -43,21 +44,6 @@ public record BulkClientConfig(
         }
     }
 
-    /// Without TLS, for any node.
-    public BulkClientConfig(
-            String host,
-            int port,
-            Supplier<String> token,
-            long maxBytesInFlight,
-            Duration answerTimeout,
-            Duration connectTimeout,
-            Duration minBackoff,
-            Duration maxBackoff) {
-        this(
-                host, port, token, maxBytesInFlight, answerTimeout, connectTimeout, minBackoff, maxBackoff,
-                Optional.empty(), Optional.empty());
-    }
-
     /// With the default limits.
     public static BulkClientConfig of(
             String host, int port, Supplier<String> token, Optional<ClientTls> tls, Optional<NodeId> node) {
@@ -68,8 +54,8 @@ public record BulkClientConfig(
                 DEFAULT_MAX_BYTES_IN_FLIGHT,
                 DEFAULT_ANSWER_TIMEOUT,
                 DEFAULT_CONNECT_TIMEOUT,
-                DEFAULT_MIN_BACKOFF,
-                DEFAULT_MAX_BACKOFF,
+                HangWatch.HELLO_TIMEOUT,
+                new Backoff(DEFAULT_MIN_BACKOFF, DEFAULT_MAX_BACKOFF),
                 tls,
                 node);
     }

@@ -1,7 +1,6 @@
 package io.openwit.wire.bulk;
 
 import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -9,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
@@ -41,6 +41,8 @@ import java.util.function.Predicate;
 /// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
 /// before any message is read.
 public final class BulkServer implements AutoCloseable {
+    public static final long MAX_QUEUED_BYTES = 64L << 20;
+
     /// The name of this door in the audit file.
     private static final String DOOR = "bulk";
 
@@ -55,8 +57,6 @@ public final class BulkServer implements AutoCloseable {
     private static final Duration LAST_WAIT = Duration.ofSeconds(1);
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
     private static final long MAX_QUESTION_BYTES = 8 << 20;
-    private static final int MAX_RESETS = 200;
-    private static final int MAX_RESETS_SECONDS = 30;
 
     private final Predicate<String> nodeToken;
     private final Executor virtualThreads;
@@ -66,11 +66,15 @@ public final class BulkServer implements AutoCloseable {
     private final Set<ServerStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean draining;
 
+    /// @param maxQueuedBytes the size of all batches without an answer, over all streams. Beyond it no stream reads on,
+    ///     but each may finish the message that it is reading
     /// @param node the name that gateways get in the handshake, together with the key
     /// @param nodeToken tells whether a token is a node's; gets an empty text if the gateway sent none
     /// @param virtualThreads run the batches, one thread each, and gRPC's callbacks
     public BulkServer(
-            BulkServerConfig config,
+            HostPort address,
+            Optional<ServerTls> tls,
+            long maxQueuedBytes,
             NodeId node,
             FingerprintKey key,
             BatchConsumer consumer,
@@ -83,23 +87,21 @@ public final class BulkServer implements AutoCloseable {
         this.telemetry = telemetry;
         hello = new Hello(node, key);
         ServerCallHandler<byte[], AppendResponse> batches = serving(
-                message -> new Answer(consumer.consume(AppendRequest.decode(message))), config.maxQueuedBytes());
+                message -> new Answer(consumer.consume(AppendRequest.decode(message))), maxQueuedBytes);
         // Questions have room of their own, because resources move away from a node when its queue is full.
         ServerCallHandler<byte[], AppendResponse> questions = serving(
                 message -> answer(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
-        ServerCredentials credentials = config.tls()
-                .map(tls -> tls.forGrpc(DOOR, telemetry.audit()))
-                .orElseGet(InsecureServerCredentials::create);
-        server = GrpcPort.builder(new InetSocketAddress(config.bind(), config.port()), credentials)
+        ServerCredentials credentials = ServerTls.forGrpc(tls, DOOR, telemetry.audit());
+        server = GrpcPort.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
                         .addMethod(BulkMethod.SERVER, batches)
                         .addMethod(BulkMethod.QUESTIONS_SERVER, questions)
                         .build())
                 .executor(virtualThreads)
                 .flowControlWindow(BulkMethod.WINDOW_BYTES)
-                .maxInboundMessageSize(config.maxMessageBytes())
+                .maxInboundMessageSize(AppendRequest.MAX_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_STREAMS_PER_CONNECTION)
-                .maxRstFramesPerWindow(MAX_RESETS, MAX_RESETS_SECONDS)
+                .maxRstFramesPerWindow(GrpcPort.MAX_RESETS, GrpcPort.RESETS_WINDOW_SECONDS)
                 .handshakeTimeout(HANDSHAKE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveTime(MIN_KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveWithoutCalls(true)

@@ -153,8 +153,8 @@ class ConfigTest {
 
     @Test
     void aConnectionStaysOpenBetweenTwoReadingsOfMetrics() {
-        assertThat(GatewayLimits.idleTimeout(Duration.ofSeconds(30))).hasSeconds(120);
-        assertThat(GatewayLimits.idleTimeout(Duration.ofSeconds(300))).hasSeconds(330);
+        assertThat(HttpSettings.idleTimeout(Duration.ofSeconds(30))).hasSeconds(120);
+        assertThat(HttpSettings.idleTimeout(Duration.ofSeconds(300))).hasSeconds(330);
     }
 
     @Test

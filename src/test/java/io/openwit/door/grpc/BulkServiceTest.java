@@ -25,6 +25,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.door.BulkExporter;
 import io.openwit.door.BulkExporter.Answer;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wire.columnar.Schemas;
 import java.io.ByteArrayOutputStream;
@@ -36,6 +37,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.zip.GZIPOutputStream;
 import org.apache.arrow.memory.RootAllocator;
@@ -54,8 +56,8 @@ class BulkServiceTest {
 
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer server = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, MAX_MESSAGE_BYTES), behind.gateway, behind.telemetry, behind.virtualThreads,
-            List.of());
+            DoorKeys.grpc(0, MAX_MESSAGE_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.virtualThreads);
     private ManagedChannel channel;
 
     @BeforeEach

@@ -14,6 +14,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.io.ByteArrayOutputStream;
@@ -52,12 +53,8 @@ class ExportFramesTest {
     private final CompletableFuture<Outcome> disk = new CompletableFuture<>();
     private volatile Executor slowWork = behind.virtualThreads;
     private final OtlpGrpcServer server = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, MAX_REQUEST_BYTES),
-            behind.gateway,
-            behind.telemetry,
-            work -> slowWork.execute(work),
-            List.of(),
-            PATIENCE_NANOS);
+            DoorKeys.grpc(0, MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, work -> slowWork.execute(work), PATIENCE_NANOS);
     private FrameClient client;
 
     @BeforeEach
@@ -120,8 +117,8 @@ class ExportFramesTest {
     @Test
     void atTheLimitANewConnectionEvictsAnIdleOne() throws Exception {
         try (OtlpGrpcServer small = new OtlpGrpcServer(
-                new GrpcConfig("127.0.0.1", 0, MAX_REQUEST_BYTES, 2, Optional.empty()),
-                behind.gateway, behind.telemetry, behind.virtualThreads, List.of())) {
+                DoorKeys.with(DoorKeys.grpc(0, MAX_REQUEST_BYTES), GrpcSettings.GRPC_MAX_CONNECTIONS, 2), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.virtualThreads)) {
             small.start();
             try (FrameClient busy = new FrameClient(small.port())) {
                 assertThat(export(busy)).isEqualTo(OK);

@@ -13,9 +13,10 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -29,11 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HealthServiceTest {
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer server = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, 1 << 20),
-            behind.gateway,
-            behind.telemetry,
-            behind.virtualThreads,
-            List.of());
+            DoorKeys.grpc(0, 1 << 20), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.virtualThreads);
     private ManagedChannel channel;
 
     @BeforeEach

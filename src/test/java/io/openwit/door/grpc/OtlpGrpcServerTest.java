@@ -21,13 +21,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.grpc.stub.ServerCalls;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceResponse;
 import io.opentelemetry.proto.collector.logs.v1.LogsServiceGrpc;
 import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceResponse;
@@ -42,6 +40,7 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import io.openwit.door.PlainBytes;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
@@ -53,8 +52,8 @@ import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -70,20 +69,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.xerial.snappy.SnappyFramedOutputStream;
 
 class OtlpGrpcServerTest {
-    private static final MethodDescriptor<byte[], byte[]> PING = method("test.Ping/Ping");
+    private static final MethodDescriptor<byte[], byte[]> HEALTH = method("grpc.health.v1.Health/Check");
 
     private final DoorFixture behind = new DoorFixture();
     private final OtlpGrpcServer server = new OtlpGrpcServer(
-            new GrpcConfig("127.0.0.1", 0, MAX_REQUEST_BYTES),
-            behind.gateway,
-            behind.telemetry,
-            behind.virtualThreads,
-            List.of(ServerServiceDefinition.builder("test.Ping")
-                    .addMethod(PING, ServerCalls.asyncUnaryCall((request, observer) -> {
-                        observer.onNext(request);
-                        observer.onCompleted();
-                    }))
-                    .build()));
+            DoorKeys.grpc(0, MAX_REQUEST_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.virtualThreads);
     private ManagedChannel channel;
 
     @BeforeEach
@@ -446,19 +437,13 @@ class OtlpGrpcServerTest {
     }
 
     @Test
-    void furtherServicesAreServedOnTheSamePort() {
-        assertThat(ClientCalls.blockingUnaryCall(channel, PING, CallOptions.DEFAULT, new byte[] {1, 2}))
-                .containsExactly(1, 2);
-    }
-
-    @Test
-    void theLimitOfAMessageHoldsForFurtherServicesToo() {
+    void theLimitOfAMessageHoldsForTheHealthServiceToo() {
         byte[] tooLarge = new byte[MAX_REQUEST_BYTES + 1];
         for (String compression : new String[] {"identity", "gzip", "zstd"}) {
             CallOptions options =
                     CallOptions.DEFAULT.withCompression(compression).withDeadlineAfter(10, TimeUnit.SECONDS);
             // gRPC itself reads compressed messages, and answers UNKNOWN.
-            assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(channel, PING, options, tooLarge))
+            assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(channel, HEALTH, options, tooLarge))
                     .satisfies(e -> assertThat(((StatusRuntimeException) e).getStatus().getCode())
                             .as(compression)
                             .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNKNOWN));
@@ -567,11 +552,8 @@ class OtlpGrpcServerTest {
     @Test
     void anAddressThatIsTakenIsNamed() {
         OtlpGrpcServer second = new OtlpGrpcServer(
-                new GrpcConfig("127.0.0.1", server.port(), MAX_REQUEST_BYTES),
-                behind.gateway,
-                behind.telemetry,
-                behind.virtualThreads,
-                List.of());
+                DoorKeys.grpc(server.port(), MAX_REQUEST_BYTES), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.virtualThreads);
 
         assertThatThrownBy(second::start)
                 .isInstanceOf(IOException.class)

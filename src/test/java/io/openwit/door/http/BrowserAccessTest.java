@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -15,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,12 +39,8 @@ class BrowserAccessTest {
 
     private void open(String... origins) throws IOException {
         server = new OtlpHttpServer(
-                new HttpConfig(
-                        "127.0.0.1", 0, 10, Duration.ofSeconds(10), Duration.ofMinutes(1), 1 << 20, List.of(origins)),
-                behind.gateway,
-                behind.telemetry,
-                behind.clocks,
-                behind.virtualThreads);
+                DoorKeys.http(0, 10, Duration.ofSeconds(10), 1 << 20, origins), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
         server.start();
     }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -106,8 +108,8 @@ class ConnectionLimitTest {
     private static OtlpHttpServer server(DoorFixture door, int maxConnections, Clocks clocks) throws IOException {
         Duration never = Duration.ofMinutes(5);
         OtlpHttpServer server = new OtlpHttpServer(
-                new HttpConfig("127.0.0.1", 0, 10, never, never, 1 << 20, List.of()),
-                door.gateway, door.telemetry, clocks, door.virtualThreads, maxConnections);
+                DoorKeys.http(0, 10, never, 1 << 20), Optional.empty(),
+                door.gateway, door.telemetry, clocks, door.virtualThreads, maxConnections, never);
         server.start();
         return server;
     }

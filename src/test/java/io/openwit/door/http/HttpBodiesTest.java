@@ -9,6 +9,7 @@ import com.google.common.primitives.Bytes;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import io.openwit.wire.columnar.OpenedRows;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
@@ -48,11 +50,8 @@ class HttpBodiesTest {
     private final DoorFixture behind = new DoorFixture();
     private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final OtlpHttpServer server = new OtlpHttpServer(
-            new HttpConfig("127.0.0.1", 0, 10, NEVER, NEVER, MAX_BYTES, List.of()),
-            behind.gateway,
-            behind.telemetry,
-            behind.clocks,
-            behind.virtualThreads);
+            DoorKeys.http(0, 10, NEVER, MAX_BYTES), Optional.empty(),
+            behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
 
     /// @param bodies of the rows that were stored
     private record Answer(int status, String text, List<String> bodies) {

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -46,8 +47,8 @@ class HttpSyntaxTest {
 
     private static OtlpHttpServer server(Duration idle) throws IOException {
         OtlpHttpServer door = new OtlpHttpServer(
-                new HttpConfig("127.0.0.1", 0, 10, Duration.ofMinutes(1), idle, 1 << 20, List.of()),
-                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
+                DoorKeys.http(0, 10, Duration.ofMinutes(1), 1 << 20), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads, 4096, idle);
         door.start();
         return door;
     }

@@ -24,6 +24,7 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorKeys;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wire.otlp.rules.Normalisation;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
@@ -979,11 +980,8 @@ class OtlpHttpServerTest {
 
     private OtlpHttpServer server(int port, Duration idle) {
         return new OtlpHttpServer(
-                new HttpConfig("127.0.0.1", port, MAX_REQUESTS, bodyLimit, idle, MAX_PAYLOAD_BYTES, List.of()),
-                behind.gateway,
-                behind.telemetry,
-                behind.clocks,
-                behind.virtualThreads);
+                DoorKeys.http(port, MAX_REQUESTS, bodyLimit, MAX_PAYLOAD_BYTES), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads, 4096, idle);
     }
 
     private HttpResponse<byte[]> post(Signal signal, String type, byte[] body, String... headers) throws Exception {

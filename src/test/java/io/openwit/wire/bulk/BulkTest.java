@@ -12,6 +12,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
@@ -112,10 +114,12 @@ class BulkTest {
         BulkServer server = serve(batch -> new Accepted(0, 0, 0, ""));
         BulkClient client = client(server.port(), TOKEN);
 
-        assertThat(client.awaitHello(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> client.step() || client.connected());
 
-        assertThat(client.nodeId()).isEqualTo(NODE);
-        assertThat(client.fingerprintKey()).isEqualTo(KEY);
+        BulkClient expectingNode = client(
+                BulkClientConfig.of("127.0.0.1", server.port(), () -> TOKEN, Optional.empty(), Optional.of(NODE)));
+        await().until(expectingNode::step);
+        assertThat(client.fingerprintKey()).contains(KEY);
         assertThat(client.connected()).isTrue();
     }
 
@@ -365,9 +369,9 @@ class BulkTest {
             return new Accepted(1, 0, 0, "");
         });
         BulkClient client = client(server.port(), file::get);
-        assertThat(client.awaitHello(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> client.step() || client.connected());
         BulkClient idle = client(server.port(), file::get);
-        assertThat(idle.awaitHello(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> idle.step() || idle.connected());
         Future<Outcome> answer = threads.submit(() -> client.consume(batch(1, 1000)));
         arrived.await();
 
@@ -453,7 +457,7 @@ class BulkTest {
         ConcurrentLinkedQueue<Batch> arrived = new ConcurrentLinkedQueue<>();
         CountDownLatch release = new CountDownLatch(1);
         BulkServer server = new BulkServer(
-                new BulkServerConfig("127.0.0.1", 0, 1 << 20, 100_000),
+                new HostPort("127.0.0.1", 0), Optional.empty(), 100_000,
                 NODE,
                 KEY,
                 batch -> {
@@ -575,7 +579,8 @@ class BulkTest {
     private BulkServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
             throws Exception {
         BulkServer server = new BulkServer(
-                BulkServerConfig.of("127.0.0.1", port), NODE, KEY, consumer, _ -> Recogniser.NO_ANSWER, token,
+                new HostPort("127.0.0.1", port), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
+                NODE, KEY, consumer, _ -> Recogniser.NO_ANSWER, token,
                 telemetry, threads);
         open.add(server);
         return server.start();
@@ -583,7 +588,7 @@ class BulkTest {
 
     private BulkClient connect(int port, String token) throws InterruptedException {
         BulkClient client = client(port, token);
-        assertThat(client.awaitHello(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> client.step() || client.connected());
         return client;
     }
 
@@ -595,8 +600,8 @@ class BulkTest {
                 maxBytesInFlight,
                 answerTimeout,
                 Duration.ofSeconds(5),
-                Duration.ofMillis(10),
-                Duration.ofMillis(50));
+                HangWatch.HELLO_TIMEOUT,
+                new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)), Optional.empty(), Optional.empty());
     }
 
     private BulkClient client(int port, String token) {
@@ -611,13 +616,13 @@ class BulkTest {
                 BulkClientConfig.DEFAULT_MAX_BYTES_IN_FLIGHT,
                 BulkClientConfig.DEFAULT_ANSWER_TIMEOUT,
                 BulkClientConfig.DEFAULT_CONNECT_TIMEOUT,
-                Duration.ofMillis(20),
-                Duration.ofMillis(100)));
+                HangWatch.HELLO_TIMEOUT,
+                new Backoff(Duration.ofMillis(20), Duration.ofMillis(100)), Optional.empty(), Optional.empty()));
     }
 
     private BulkClient started(BulkClientConfig config) throws InterruptedException {
         BulkClient client = open(config);
-        assertThat(client.awaitHello(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> client.step() || client.connected());
         return client;
     }
 

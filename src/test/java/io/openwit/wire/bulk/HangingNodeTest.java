@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
@@ -66,7 +68,8 @@ class HangingNodeTest {
 
     @BeforeEach
     void serve() throws Exception {
-        server = new BulkServer(BulkServerConfig.of("127.0.0.1", 0), NODE, new FingerprintKey(1, 2), _ -> {
+        server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
+                NODE, new FingerprintKey(1, 2), _ -> {
             arrived.countDown();
             try {
                 written.await();
@@ -81,9 +84,10 @@ class HangingNodeTest {
     private void connect(Duration helloTimeout) {
         BulkClientConfig config = new BulkClientConfig(
                 "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
-                BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF, Optional.empty(),
+                helloTimeout,
+                new Backoff(BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF), Optional.empty(),
                 Optional.of(NODE));
-        client = new BulkClient(config, clocks, telemetry, threads, new Random(1), helloTimeout);
+        client = new BulkClient(config, clocks, telemetry, threads, new Random(1));
         await().atMost(LIMIT).until(() -> {
             passedNanos.addAndGet(BulkClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
             return client.step();

@@ -15,6 +15,8 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
@@ -181,7 +183,8 @@ class QuestionsTest {
     }
 
     private BulkServer serve(Recogniser recogniser) throws IOException {
-        BulkServer server = new BulkServer(BulkServerConfig.of("127.0.0.1", 0), NODE, KEY, batch -> {
+        BulkServer server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
+                NODE, KEY, batch -> {
             lastMask = batch.storedElsewhere();
             return new Accepted(batch.header().rows(), 0, 0, "");
         }, recogniser, TOKEN::equals, telemetry, threads);
@@ -191,7 +194,8 @@ class QuestionsTest {
 
     private BulkClient connect(int port) {
         BulkClientConfig config = new BulkClientConfig(
-                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, Duration.ofMillis(10), Duration.ofMillis(50),
+                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, HangWatch.HELLO_TIMEOUT,
+                new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)),
                 Optional.empty(), Optional.of(NODE));
         BulkClient client = new BulkClient(config, clocks, telemetry, threads, new Random(1));
         closing.add(client::close);

@@ -1,0 +1,32 @@
+package io.openwit.base.natives;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.invoke.MethodHandle;
+
+/// A function of a C library, for calls that are not made for each row or record.
+public record CFunction(MethodHandle handle) {
+    /// A function of the system's C library.
+    @SuppressWarnings("restricted")
+    public static CFunction ofSystem(String name, FunctionDescriptor type, Linker.Option... options) {
+        Linker linker = Linker.nativeLinker();
+        return new CFunction(linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type, options));
+    }
+
+    /// @return the boxed result, which the caller casts; it has no meaning for a function without one
+    public Object call(Object... arguments) {
+        try {
+            return handle.invokeWithArguments(arguments);
+        } catch (Throwable e) {
+            throw mistake(e);
+        }
+    }
+
+    /// Turns what a native call threw into an exception. Only a bug in OpenWit can cause one.
+    public static RuntimeException mistake(Throwable e) {
+        if (e instanceof Error error) {
+            throw error;
+        }
+        return e instanceof RuntimeException known ? known : new IllegalStateException("a native call failed", e);
+    }
+}
