@@ -5,6 +5,11 @@
 /// - Drain: [Drain] follows the operator's commands. [OwnState] and [OwnMember] say what the node announces.
 /// - Fencing: [StartEpoch] finds the epoch of a start, and [SecondNode] refuses a second process of a node.
 ///   [SuccessorWatch] and [Replacement] end the work of a process that a later start has replaced.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `gossip` | membership: which nodes are alive, and what they say about themselves |
+/// | `control` | the control plane, its tables in Postgres, and the routing table |
 @NullMarked
 package io.openwit.cluster;
 

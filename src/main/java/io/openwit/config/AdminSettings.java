@@ -20,7 +20,7 @@ public final class AdminSettings {
 
     public static final ConfigKey<String> ADMIN_BIND = SECTION.key(
             "admin.bind", TEXT, "127.0.0.1",
-                    "address to listen on for /metrics, /health and /api");
+            "address to listen on for /metrics, /health and /api");
     public static final ConfigKey<Integer> ADMIN_PORT = SECTION.key("admin.port", PORT, 9600,
             "port of the admin address; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> ADMIN_TOKEN_FILE = SECTION.key(
@@ -31,7 +31,8 @@ public final class AdminSettings {
             "admin.allowed_hosts", list(TEXT), List.of(),
             "names, without a port, by which browsers may reach the admin address without TLS, besides addresses,"
                     + " localhost and node.id; other programs may use any name");
-    public static final TlsKeys ADMIN_TLS = TlsKeys.ofDoor(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
+    public static final TlsKeys ADMIN_TLS =
+            TlsKeys.ofDoor(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
     public static final ConfigKey<Boolean> PROBES_ENABLED = SECTION.key(
             "admin.probes.enabled", BOOLEAN, false,
             "whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain"

@@ -137,7 +137,7 @@ public final class ConfigReader {
         overrides.role()
                 .ifPresent(name -> values.overwrite(NodeSettings.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
         overrides.forward().ifPresent(url -> {
-            List<OutputEntry> others = values.settings().of(OutputSettings.OUTPUTS).value();
+            List<OutputEntry> others = values.settings().get(OutputSettings.OUTPUTS);
             values.put(OutputSettings.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, mistakes::add), FORWARD);
         });
     }

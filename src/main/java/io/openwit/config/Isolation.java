@@ -28,8 +28,8 @@ public final class Isolation {
     private static Settings apply(Settings all) {
         Settings inside = all.withValuesOf(new Settings(ConfigKeys.all(), Map.of()), Isolation::leadsOutside);
         // A storage in this process would otherwise take the batches that are owed to the endpoints.
-        boolean hasEndpoints = all.of(HandoffSettings.FLIGHT_ENDPOINT).value().isPresent()
-                || !all.of(HandoffSettings.FLIGHT_ENDPOINTS).value().isEmpty();
+        boolean hasEndpoints = all.get(HandoffSettings.FLIGHT_ENDPOINT).isPresent()
+                || !all.get(HandoffSettings.FLIGHT_ENDPOINTS).isEmpty();
         ConfigKey<Boolean> handoff = HandoffSettings.HANDOFF_ENABLED;
         return hasEndpoints ? inside.with(new Config.Setting<>(handoff.name(), handoff, false, "--isolated")) : inside;
     }

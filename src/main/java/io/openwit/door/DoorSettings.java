@@ -5,19 +5,19 @@ import static io.openwit.base.keys.ValueType.BOOLEAN;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
 
-/// The keys for which doors are open.
+/// The keys that open and close the doors.
 public final class DoorSettings {
     public static final KeySection SECTION = new KeySection();
 
     public static final ConfigKey<Boolean> GRPC_ENABLED = SECTION.key(
             "ingestion.sources.grpc.enabled", BOOLEAN, true,
-                    "whether the node accepts OTLP over gRPC");
+            "whether the node accepts OTLP over gRPC");
     public static final ConfigKey<Boolean> HTTP_ENABLED = SECTION.key(
             "ingestion.sources.http.enabled", BOOLEAN, true,
-                    "whether the node accepts OTLP and log lines over HTTP");
+            "whether the node accepts OTLP and log lines over HTTP");
     public static final ConfigKey<Boolean> KAFKA_ENABLED = SECTION.key(
             "ingestion.sources.kafka.enabled", BOOLEAN, false,
-                    "whether the node reads Kafka topics");
+            "whether the node reads Kafka topics");
 
     private DoorSettings() {}
 }

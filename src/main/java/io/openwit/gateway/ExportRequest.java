@@ -77,19 +77,6 @@ public record ExportRequest(
         this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, RequestTrace.NONE);
     }
 
-    /// Creates a request without the time of a record.
-    public ExportRequest(
-            Caller caller,
-            Signal signal,
-            Encoding encoding,
-            RequestBody body,
-            @Nullable String idempotencyKey,
-            @Nullable SourceRange record,
-            boolean apart,
-            String source) {
-        this(caller, signal, encoding, body, idempotencyKey, record, 0, apart, source);
-    }
-
     /// Creates a request that is not a Kafka record.
     public ExportRequest(
             Caller caller,

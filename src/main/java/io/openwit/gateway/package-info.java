@@ -6,8 +6,13 @@
 /// 3. [OpenBatches] holds each [OpenBatch] of a worker, and seals it when it is full or old.
 /// 4. [NodeDelivery] sends the sealed batch, and [PendingRequest] answers the client.
 ///
-/// [DryRun] shows what would be stored of a request, and [Rejects] keeps rejected rows. The packages `access`,
-/// `limits` and `rules` decide which clients may send, how much, and what happens to their attributes.
+/// [DryRun] shows what would be stored of a request, and [Rejects] keeps rejected rows.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `access` | tokens and certificates: which client may send for which tenant |
+/// | `limits` | permits for memory, and the quotas of tenants |
+/// | `rules` | the operator's rules for the attributes of rows |
 @NullMarked
 package io.openwit.gateway;
 

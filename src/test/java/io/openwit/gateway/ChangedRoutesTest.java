@@ -315,7 +315,7 @@ class ChangedRoutesTest {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(
-                    new ExportRequest(caller, form.signal, form.encoding, body, key, record, false, source));
+                    new ExportRequest(caller, form.signal, form.encoding, body, key, record, 0, false, source));
             if (isAnswerLost) {
                 answer.undelivered();
             }

@@ -164,7 +164,7 @@ public final class GatewayFixture implements AutoCloseable {
         try (RequestBody body = gateway.newBody(tenant, source)) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(tenant, "test", EnumSet.allOf(Signal.class));
-            return gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, apart, source))
+            return gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, 0, apart, source))
                     .outcome()
                     .join();
         } catch (BodyRefusedException e) {

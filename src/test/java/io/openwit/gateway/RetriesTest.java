@@ -45,7 +45,7 @@ class RetriesTest {
             body.write(request, 0, request.length);
             Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
             PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                    caller, Signal.LOGS, Encoding.PROTOBUF, body, null, record, false,
+                    caller, Signal.LOGS, Encoding.PROTOBUF, body, null, record, 0, false,
                     record == null ? "grpc" : "kafka"));
             at.clocks.advance(GatewayFixture.TIMEOUT);
             at.run();
@@ -194,7 +194,7 @@ class RetriesTest {
                 body.write(request, 0, request.length);
                 Caller caller = new Caller(GatewayFixture.ACME, "test", EnumSet.allOf(Signal.class));
                 PendingAnswer answer = at.gateway.submit(new ExportRequest(
-                        caller, Signal.LOGS, Encoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), false,
+                        caller, Signal.LOGS, Encoding.PROTOBUF, body, null, new SourceRange("t", 0, 7, 7), 0, false,
                         "kafka"));
                 at.clocks.advance(GatewayFixture.TIMEOUT);
                 at.run();

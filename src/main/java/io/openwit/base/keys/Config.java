@@ -16,10 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The values of all keys, with the place where each one was set. Immutable; made by `ConfigReader`.
-public final class Config {
+public final class Config extends Settings {
     public static final String DEFAULT = "default";
 
-    private final Settings settings;
     private final Optional<Path> file;
     private final boolean fileHasKeys;
     private final Rereader rereader;
@@ -51,8 +50,8 @@ public final class Config {
 
     private Config(
             Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader, Optional<Config> whole) {
+        super(settings);
         this.whole = whole;
-        this.settings = settings;
         this.file = file;
         this.fileHasKeys = fileHasKeys;
         this.rereader = rereader;
@@ -88,7 +87,7 @@ public final class Config {
         }
         Setting<NodeId> setting =
                 new Setting<>(NodeSettings.NODE_ID_KEY.name(), NodeSettings.NODE_ID_KEY, node.get(), "data directory");
-        return new Config(settings.with(setting), file, fileHasKeys,
+        return new Config(with(setting), file, fileHasKeys,
                 content -> rereader.read(content).withStoredNodeId(_ -> node), whole);
     }
 
@@ -97,7 +96,7 @@ public final class Config {
     /// @param cutOff removes those keys
     public Config isolated(UnaryOperator<Settings> cutOff) {
         return new Config(
-                cutOff.apply(settings), file, fileHasKeys, content -> rereader.read(content).isolated(cutOff),
+                cutOff.apply(this), file, fileHasKeys, content -> rereader.read(content).isolated(cutOff),
                 Optional.of(this));
     }
 
@@ -111,57 +110,25 @@ public final class Config {
         return whole.orElse(this);
     }
 
-    /// This configuration, with the values of `other` for the chosen keys.
-    public Config withValuesOf(Config other, Predicate<ConfigKey<?>> chosen) {
-        return withValuesOf(other.settings, chosen);
-    }
-
+    @Override
     public Config withValuesOf(Settings other, Predicate<ConfigKey<?>> chosen) {
-        return new Config(settings.withValuesOf(other, chosen), file, fileHasKeys, rereader, whole);
+        return new Config(super.withValuesOf(other, chosen), file, fileHasKeys, rereader, whole);
     }
 
     /// The names of all keys that have different values in the two configurations.
     public SortedSet<String> differences(Config other) {
-        Map<String, Object> own = settings.values();
-        Map<String, Object> others = other.settings.values();
+        Map<String, Object> own = values();
+        Map<String, Object> others = other.values();
         return Stream.concat(own.keySet().stream(), others.keySet().stream())
                 .filter(name -> !Objects.equals(own.get(name), others.get(name)))
                 .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    /// The value of a key without a wildcard.
-    public <T> T get(ConfigKey<T> key) {
-        return settings.of(key).value();
-    }
-
-    /// The values of a key with a wildcard, by the text in place of the wildcard.
-    public <T> Map<String, T> all(ConfigKey<T> key) {
-        return settings.byWildcard(key);
-    }
-
-    /// The beginning of a message about this key: the place where its value was set. Empty for a default.
-    public String where(ConfigKey<?> key) {
-        String origin = settings.of(key).origin();
-        return origin.equals(DEFAULT) ? "" : origin + ": ";
-    }
-
-    /// The beginning of a message about a value of a key with a wildcard.
-    ///
-    /// @param wildcard the text in place of the wildcard, as in [#all]
-    public String where(ConfigKey<?> key, String wildcard) {
-        return settings.where(key, wildcard);
-    }
-
-    /// All values in the order of their keys, including defaults.
-    public List<Setting<?>> settings() {
-        return settings.all();
     }
 
     /// Whether the first release would have accepted this configuration. It refused keys that it did not know.
     /// The keys of the stop do not count, because they must not decide whether a node starts.
     public boolean isOfFirstRelease() {
         Set<String> known = FirstRelease.keys();
-        return settings.written()
+        return written()
                 .map(setting -> setting.key().name())
                 .allMatch(name -> known.contains(name) || name.startsWith("shutdown."));
     }

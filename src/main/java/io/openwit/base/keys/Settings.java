@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// The values of a set of keys: those of a whole configuration, or those of one output. Immutable.
-public final class Settings {
+public class Settings {
     private final List<ConfigKey<?>> keys;
     private final Map<String, Setting<?>> written;
 
@@ -22,9 +22,29 @@ public final class Settings {
         this.written = Map.copyOf(written);
     }
 
+    protected Settings(Settings values) {
+        this(values.keys, values.written);
+    }
+
+    /// The value of a key without a wildcard.
+    public <T> T get(ConfigKey<T> key) {
+        return of(key).value();
+    }
+
+    /// The beginning of a message about this key: the place where its value was set. Empty for a default.
+    public String where(ConfigKey<?> key) {
+        String origin = of(key).origin();
+        return origin.equals(Config.DEFAULT) ? "" : origin + ": ";
+    }
+
+    /// As [#where(ConfigKey)], followed by the name of the key.
+    public String about(ConfigKey<?> key) {
+        return where(key) + key.name();
+    }
+
     /// The setting of a key without a wildcard.
     @SuppressWarnings("unchecked") // SettingsReader reads each value with the key that it is filed under.
-    public <T> Setting<T> of(ConfigKey<T> key) {
+    private <T> Setting<T> of(ConfigKey<T> key) {
         if (key.isPattern()) {
             throw new IllegalArgumentException("stands for several keys: " + key.name());
         }
@@ -34,7 +54,7 @@ public final class Settings {
 
     /// The values of a key with a wildcard, by the text in place of the wildcard.
     @SuppressWarnings("unchecked") // SettingsReader reads each value with the key that it is filed under.
-    public <T> Map<String, T> byWildcard(ConfigKey<T> key) {
+    public <T> Map<String, T> all(ConfigKey<T> key) {
         Map<String, T> values = new TreeMap<>();
         writtenFor(key).forEach(setting -> values.put(key.wildcardOf(setting.name()), (T) setting.value()));
         return values;
@@ -50,7 +70,7 @@ public final class Settings {
     }
 
     /// All values in the order of the keys, including defaults.
-    public List<Setting<?>> all() {
+    public List<Setting<?>> settings() {
         List<Setting<?>> settings = new ArrayList<>();
         for (ConfigKey<?> key : keys) {
             if (key.isPattern()) {
@@ -62,10 +82,10 @@ public final class Settings {
         return settings;
     }
 
-    /// The values of [#all] by name, without their origins.
+    /// The values of [#settings] by name, without their origins.
     public Map<String, Object> values() {
         Map<String, Object> values = new TreeMap<>();
-        all().forEach(setting -> values.put(setting.name(), setting.value()));
+        settings().forEach(setting -> values.put(setting.name(), setting.value()));
         return values;
     }
 

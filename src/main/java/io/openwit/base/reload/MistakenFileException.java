@@ -1,6 +1,8 @@
 package io.openwit.base.reload;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /// A file that cannot be used because of its mistakes.
 public final class MistakenFileException extends Exception {
@@ -18,6 +20,23 @@ public final class MistakenFileException extends Exception {
 
     public MistakenFileException(String mistake) {
         this(List.of(mistake));
+    }
+
+    /// Makes something of files.
+    public interface Attempt<T> {
+        T run() throws MistakenFileException;
+    }
+
+    /// Passes the mistakes on instead of throwing them, so that a check can find further ones.
+    ///
+    /// @return empty if there is a mistake
+    public static <T> Optional<T> collect(Attempt<T> attempt, Consumer<String> mistakes) {
+        try {
+            return Optional.of(attempt.run());
+        } catch (MistakenFileException e) {
+            e.mistakes.forEach(mistakes);
+            return Optional.empty();
+        }
     }
 
     public List<String> mistakes() {

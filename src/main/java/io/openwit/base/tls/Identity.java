@@ -1,6 +1,9 @@
 package io.openwit.base.tls;
 
+import static io.openwit.base.reload.MistakenFileException.collect;
+
 import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.MistakenFileException.Attempt;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -16,26 +19,13 @@ record Identity(CertificateChain chain, PrivateKey key) {
     /// Reads both files even if the first has a mistake.
     ///
     /// @throws MistakenFileException a file has a mistake, or the key belongs to no certificate
-    static Identity of(PemFile.Source certificates, PemFile.Source key) throws MistakenFileException {
+    static Identity of(Attempt<PemFile> certificates, Attempt<PemFile> key) throws MistakenFileException {
         List<String> mistakes = new ArrayList<>();
-        Optional<PemFile> certificateFile = opened(certificates, mistakes);
-        Optional<PemFile> keyFile = opened(key, mistakes);
-        List<X509Certificate> found = new ArrayList<>();
-        Optional<PrivateKey> ownKey = Optional.empty();
-        try {
-            if (certificateFile.isPresent()) {
-                found.addAll(certificateFile.get().certificates());
-            }
-        } catch (MistakenFileException e) {
-            mistakes.addAll(e.mistakes());
-        }
-        try {
-            if (keyFile.isPresent()) {
-                ownKey = Optional.of(keyFile.get().privateKey());
-            }
-        } catch (MistakenFileException e) {
-            mistakes.addAll(e.mistakes());
-        }
+        Optional<PemFile> certificateFile = collect(certificates, mistakes::add);
+        Optional<PemFile> keyFile = collect(key, mistakes::add);
+        List<X509Certificate> found =
+                certificateFile.flatMap(file -> collect(file::certificates, mistakes::add)).orElse(List.of());
+        Optional<PrivateKey> ownKey = keyFile.flatMap(file -> collect(file::privateKey, mistakes::add));
         if (!mistakes.isEmpty()) {
             throw new MistakenFileException(mistakes);
         }
@@ -45,15 +35,6 @@ record Identity(CertificateChain chain, PrivateKey key) {
                 .orElseThrow(() -> new MistakenFileException(keyFile.orElseThrow().file()
                         + ": the key does not belong to the certificate in " + certificateFile.orElseThrow().file()));
         return new Identity(CertificateChain.of(own, found), present);
-    }
-
-    private static Optional<PemFile> opened(PemFile.Source source, List<String> mistakes) {
-        try {
-            return Optional.of(source.open());
-        } catch (MistakenFileException e) {
-            mistakes.addAll(e.mistakes());
-            return Optional.empty();
-        }
     }
 
     /// Whether the two keys are a pair.

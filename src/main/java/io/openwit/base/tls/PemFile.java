@@ -38,12 +38,6 @@ final class PemFile {
     /// @param text between the first line and the last
     private record Block(String label, int line, String text) {}
 
-    /// Opens the file again and again, or always gives the same content.
-    @FunctionalInterface
-    interface Source {
-        PemFile open() throws MistakenFileException;
-    }
-
     PemFile(Path file, byte[] content) {
         this.file = file;
         this.content = content;

@@ -1,5 +1,7 @@
 package io.openwit.base.tls;
 
+import static io.openwit.base.reload.MistakenFileException.collect;
+
 import io.openwit.base.reload.MistakenFileException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -19,16 +21,8 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
     /// All mistakes in the files, one line each.
     public List<String> mistakes() {
         List<String> mistakes = new ArrayList<>();
-        try {
-            identity();
-        } catch (MistakenFileException e) {
-            mistakes.addAll(e.mistakes());
-        }
-        try {
-            trusted();
-        } catch (MistakenFileException e) {
-            mistakes.addAll(e.mistakes());
-        }
+        collect(this::identity, mistakes::add);
+        collect(this::trusted, mistakes::add);
         return mistakes;
     }
 

@@ -6,6 +6,7 @@ import static io.openwit.base.keys.ValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.Settings;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -19,6 +20,11 @@ public record TlsKeys(
         ConfigKey<Optional<Path>> authorities) {
     public static final String AS_TENANT = "; a certificate whose common name is a tenant counts as its token";
     public static final String AS_TOKEN = "; such a certificate counts as a token";
+
+    /// The files that these keys name.
+    public TlsFiles files(Settings values) {
+        return new TlsFiles(values.get(certificate), values.get(key), values.get(authorities));
+    }
 
     /// The keys below `section` for the TLS of a door.
     ///

@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 
 /// Finds the addresses of hosts. A name is resolved again every [#RESOLVE_AGAIN], because a host may come back with
 /// another address. Until the resolver has answered, the last address counts. Thread-safe.
-final class HostAddresses {
+public final class HostAddresses {
     /// With the cache of the JDK and the pause between two questions to a seed, a change takes 10 seconds at most.
     static final Duration RESOLVE_AGAIN = Duration.ofSeconds(4);
 
@@ -27,7 +27,7 @@ final class HostAddresses {
 
     /// The resolver of the operating system. It may take seconds.
     @FunctionalInterface
-    interface Resolver {
+    public interface Resolver {
         InetAddress[] resolve(String host) throws UnknownHostException;
     }
 
@@ -35,7 +35,7 @@ final class HostAddresses {
     private record Known(CompletableFuture<List<InetAddress>> addresses, long sinceNanos) {}
 
     /// @param executor runs the resolver, so that a slow one does not delay other packets
-    HostAddresses(Resolver resolver, Executor executor, Clocks clocks) {
+    public HostAddresses(Resolver resolver, Executor executor, Clocks clocks) {
         this.resolver = resolver;
         this.executor = executor;
         this.clocks = clocks;
@@ -48,11 +48,6 @@ final class HostAddresses {
         int port = Integer.parseInt(address.substring(colon + 1));
         return find(address.substring(0, colon), clocks.monotonicNanos())
                 .thenApply(hosts -> hosts.stream().map(host -> new InetSocketAddress(host, port)).toList());
-    }
-
-    /// The `HOST:PORT` that [#find] takes.
-    static String address(String host, int port) {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
     }
 
     /// Whether both addresses are of IPv4, or both of IPv6.

@@ -1,5 +1,6 @@
 package io.openwit.cluster.gossip;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Member;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -68,22 +68,8 @@ public final class Membership {
     ///
     /// @param self what this node says about itself
     /// @param secret called for each packet
-    /// @param executor runs the resolver of host names
     /// @throws IOException the port cannot be opened
     public static Membership open(
-            GossipConfig config,
-            Member self,
-            Supplier<SharedSecret> secret,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry,
-            Executor executor)
-            throws IOException {
-        HostAddresses hosts = new HostAddresses(InetAddress::getAllByName, executor, clocks);
-        return open(config, self, secret, clocks, random, telemetry, hosts);
-    }
-
-    static Membership open(
             GossipConfig config,
             Member self,
             Supplier<SharedSecret> secret,
@@ -117,8 +103,8 @@ public final class Membership {
         port = ((InetSocketAddress) channel.getLocalAddress()).getPort();
         start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
         members = new KnownMembers(clocks, telemetry.metrics());
-        String address = HostAddresses.address(
-                config.advertisedHost(), config.advertisedPort() == 0 ? port : config.advertisedPort());
+        String address = new HostPort(
+                config.advertisedHost(), config.advertisedPort() == 0 ? port : config.advertisedPort()).toString();
         PacketCheck check = new PacketCheck(secret, clocks, telemetry);
         transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, this::inspect);
         seeds = new Seeds(config.seeds().stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);

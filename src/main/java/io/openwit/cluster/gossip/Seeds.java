@@ -1,5 +1,6 @@
 package io.openwit.cluster.gossip;
 
+import io.openwit.base.keys.HostPort;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -80,6 +81,6 @@ final class Seeds {
     }
 
     private static String text(InetSocketAddress address) {
-        return HostAddresses.address(address.getAddress().getHostAddress(), address.getPort());
+        return new HostPort(address.getAddress().getHostAddress(), address.getPort()).toString();
     }
 }

@@ -3,7 +3,6 @@ package io.openwit.config.rules;
 import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_MODE;
 import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
 import static io.openwit.base.process.ProcessSettings.MEMORY_GB;
-import static io.openwit.base.process.ProcessSettings.TRACING_ENDPOINT;
 import static io.openwit.config.AdminSettings.ADMIN_BIND;
 import static io.openwit.config.AdminSettings.ADMIN_TLS;
 import static io.openwit.config.ClusterSettings.GOSSIP_SEEDS;
@@ -53,12 +52,9 @@ import io.openwit.base.keys.NodeSettings.Mode;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.net.Hosts;
 import io.openwit.config.ConfigReader;
 import io.openwit.config.Overrides;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -112,7 +108,6 @@ public final class ConfigRules {
         rules.kafka();
         PostgresRules.mistake(config).ifPresent(rules.mistakes::add);
         rules.security();
-        rules.tracing();
         rules.mistakes.addAll(TracingRules.mistakes(config));
         rules.memory();
         rules.mistakes.addAll(TlsRules.mistakes(config));
@@ -215,7 +210,7 @@ public final class ConfigRules {
                     + " alone, also while one of them is down: remove it to use all ingest nodes of the cluster");
         }
         config.get(TOKENS_FILE).filter(file -> !config.get(AUTHENTICATION) && !Files.exists(file))
-                .ifPresent(file -> warnings.add(config.where(TOKENS_FILE) + TOKENS_FILE.name() + ": " + file
+                .ifPresent(file -> warnings.add(config.about(TOKENS_FILE) + ": " + file
                         + " does not exist, so no tenant has a quota"));
         return warnings;
     }
@@ -286,15 +281,17 @@ public final class ConfigRules {
 
     private void security() {
         boolean authentication = config.get(AUTHENTICATION);
+        boolean closed = role == Role.STANDALONE && authentication;
+        boolean knowsGateways = config.get(INGEST_TOKENS).isPresent() || TlsRules.takesCertificates(config, INGEST_TLS);
+        boolean knowsSenders =
+                config.get(STORAGE_TOKENS).isPresent() || TlsRules.takesCertificates(config, STORAGE_TLS);
         if (authentication && role != Role.INGEST && config.get(TOKENS_FILE).isEmpty()) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs security.authentication.tokens_file");
         }
-        if (authentication && role == Role.INGEST && config.get(INGEST_TOKENS).isEmpty()
-                && !TlsRules.takesCertificates(config, INGEST_TLS)) {
+        if (authentication && role == Role.INGEST && !knowsGateways) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs ingest_node.tokens_file for role ingest");
         }
-        if (authentication && role == Role.STORAGE && config.get(STORAGE_TOKENS).isEmpty()
-                && !TlsRules.takesCertificates(config, STORAGE_TLS)) {
+        if (authentication && role == Role.STORAGE && !knowsSenders) {
             wrong(AUTHENTICATION, "security.authentication.enabled needs storage_node.tokens_file for role storage");
         }
         if (!config.get(TOKEN_HEADER).matches(HEADER_NAME)) {
@@ -316,14 +313,10 @@ public final class ConfigRules {
                     authentication || !config.get(HTTP_ENABLED) || TlsRules.takesCertificates(config, HTTP_TLS));
         }
         if (role.hasIngest()) {
-            boolean closed = role == Role.STANDALONE && authentication;
-            loopback(INGEST_BIND, config.get(INGEST_BIND), closed || config.get(INGEST_TOKENS).isPresent()
-                    || TlsRules.takesCertificates(config, INGEST_TLS));
+            loopback(INGEST_BIND, config.get(INGEST_BIND), closed || knowsGateways);
         }
         if (FlightEndpoints.isStorageInside(config)) {
-            boolean closed = role == Role.STANDALONE && authentication;
-            loopback(STORAGE_BIND, config.get(STORAGE_BIND).host(), closed || config.get(STORAGE_TOKENS).isPresent()
-                    || TlsRules.takesCertificates(config, STORAGE_TLS));
+            loopback(STORAGE_BIND, config.get(STORAGE_BIND).host(), closed || knowsSenders);
         }
         loopback(
                 ADMIN_BIND,
@@ -339,21 +332,6 @@ public final class ConfigRules {
             wrong(key, key.name() + " is " + host + ", which other machines can reach without a token: set"
                     + " security.authentication.enabled: true, or security.allow_unauthenticated: true");
         }
-    }
-
-    private void tracing() {
-        config.get(TRACING_ENDPOINT).ifPresent(endpoint -> {
-            try {
-                URI uri = new URI(endpoint);
-                if (Hosts.of(uri) != null && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))) {
-                    return;
-                }
-            } catch (URISyntaxException e) {
-                wrong(TRACING_ENDPOINT, "observability.tracing.endpoint: " + e.getMessage());
-                return;
-            }
-            wrong(TRACING_ENDPOINT, "observability.tracing.endpoint must be a URL, such as http://127.0.0.1:4318");
-        });
     }
 
     private void wrong(ConfigKey<?> key, String mistake) {

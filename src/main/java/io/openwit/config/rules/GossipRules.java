@@ -9,7 +9,6 @@ import static io.openwit.gateway.access.AccessSettings.ALLOW_UNAUTHENTICATED;
 import static io.openwit.wire.bulk.BulkSettings.INGEST_NODES;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
@@ -90,26 +89,22 @@ public final class GossipRules {
         List<String> mistakes = new ArrayList<>();
         String host = listen.get().host();
         if (!HostPort.isLoopback(host) && config.get(GOSSIP_SECRET).isEmpty() && !config.get(ALLOW_UNAUTHENTICATED)) {
-            mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", which other machines can reach without a"
-                    + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true"));
+            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", which other machines can reach without a"
+                    + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true");
         }
         if (isAnyAddress(host) && config.get(ADVERTISE).isEmpty()) {
-            mistakes.add(wrong(config, GOSSIP_LISTEN, "is " + host + ", at which no other member reaches this one: set"
-                    + " networking.advertise_address to this machine's name or address"));
+            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", at which no other member reaches this one:"
+                    + " set networking.advertise_address to this machine's name or address");
         }
         if (config.get(GOSSIP_SEEDS).stream().anyMatch(seed -> seed.port() == 0)) {
-            mistakes.add(wrong(config, GOSSIP_SEEDS, "has a seed with port 0, at which no member can be reached"));
+            mistakes.add(config.about(GOSSIP_SEEDS) + " has a seed with port 0, at which no member can be reached");
         }
         try {
             advertised(config, listen.get());
         } catch (IllegalArgumentException e) {
-            mistakes.add(wrong(config, ADVERTISE, "must be HOST or HOST:PORT"));
+            mistakes.add(config.about(ADVERTISE) + " must be HOST or HOST:PORT");
         }
         return mistakes;
-    }
-
-    private static String wrong(Config config, ConfigKey<?> key, String mistake) {
-        return config.where(key) + key.name() + " " + mistake;
     }
 
     /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a

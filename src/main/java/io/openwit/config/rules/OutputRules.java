@@ -1,5 +1,6 @@
 package io.openwit.config.rules;
 
+import static io.openwit.base.reload.MistakenFileException.collect;
 import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
 import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
 import static io.openwit.follower.output.OutputKeys.MAX_LAG;
@@ -15,7 +16,6 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
@@ -39,12 +39,11 @@ import java.util.TreeMap;
 final class OutputRules {
     private final Config config;
     private final OutputEntry entry;
-    private final List<String> mistakes;
+    private final List<String> mistakes = new ArrayList<>();
 
-    private OutputRules(Config config, OutputEntry entry, List<String> mistakes) {
+    private OutputRules(Config config, OutputEntry entry) {
         this.config = config;
         this.entry = entry;
-        this.mistakes = mistakes;
     }
 
     /// All mistakes in the outputs of this node, one line each.
@@ -59,21 +58,20 @@ final class OutputRules {
 
     /// The mistakes in one output, one line each.
     static List<String> mistakes(Config config, OutputEntry entry) {
-        List<String> mistakes = new ArrayList<>();
-        OutputRules rules = new OutputRules(config, entry, mistakes);
+        OutputRules rules = new OutputRules(config, entry);
         entry.get(OTLP_ENDPOINT).ifPresent(rules::otlp);
         entry.get(FLIGHT_ENDPOINT).ifPresent(rules::flight);
         rules.token();
         rules.tls();
         rules.lag();
-        return mistakes;
+        return rules.mistakes;
     }
 
     /// The mistakes of an OTLP output if its file had headers with these names.
     static List<String> headerMistakes(Config config, OutputEntry entry, Set<String> ofFile) {
-        List<String> mistakes = new ArrayList<>();
-        new OutputRules(config, entry, mistakes).headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
-        return mistakes;
+        OutputRules rules = new OutputRules(config, entry);
+        rules.headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
+        return rules.mistakes;
     }
 
     private static void withoutHandoff(Config config, List<String> mistakes) {
@@ -103,13 +101,9 @@ final class OutputRules {
             wrong(OTLP_ACCESS.tls().enabled(), " is true, but otlp.endpoint begins with http://: write https://");
         }
         ownPort(OTLP_ENDPOINT, new HostPort(address.host(), address.port()));
-        Set<String> ofFile = Set.of();
-        try {
-            ofFile = Outputs.headersOfFile(entry).keySet();
-        } catch (MistakenFileException e) {
-            e.mistakes().forEach(mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
-        }
-        headers(address, ofFile);
+        Optional<Map<String, String>> ofFile =
+                collect(() -> Outputs.headersOfFile(entry), mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
+        headers(address, ofFile.orElse(Map.of()).keySet());
     }
 
     private void flight(FlightEndpoint endpoint) {
@@ -150,15 +144,10 @@ final class OutputRules {
 
     private void token() {
         ConfigKey<Optional<Path>> key = Outputs.access(entry).tokenFile();
-        entry.get(key).ifPresent(file -> {
-            try {
-                if (!HeaderForm.isValue(HeaderForm.tokenIn(new String(ReloadedFiles.read(file), UTF_8)))) {
-                    wrong(key, ": " + file + ": must hold the token alone, as one line of printable ASCII");
-                }
-            } catch (MistakenFileException e) {
-                e.mistakes().forEach(mistake -> wrong(key, ": " + mistake));
-            }
-        });
+        entry.get(key).ifPresent(file -> collect(() -> ReloadedFiles.read(file), why -> wrong(key, ": " + why))
+                .filter(content -> !HeaderForm.isValue(HeaderForm.tokenIn(new String(content, UTF_8))))
+                .ifPresent(_ -> wrong(
+                        key, ": " + file + ": must hold the token alone, as one line of printable ASCII")));
     }
 
     private void tls() {
@@ -173,17 +162,7 @@ final class OutputRules {
         if (!entry.get(keys.enabled()).orElse(true)) {
             wrong(keys.enabled(), " is false, but the endpoint asks for TLS: remove one of the two");
         }
-        needs(keys.certificate(), keys.key());
-        needs(keys.key(), keys.certificate());
-        for (String mistake : Outputs.tlsFiles(entry).mistakes()) {
-            wrong(TlsRules.keyOf(mistake, keys, entry::get), ": " + mistake);
-        }
-    }
-
-    private void needs(ConfigKey<Optional<Path>> key, ConfigKey<Optional<Path>> needed) {
-        if (entry.get(key).isPresent() && entry.get(needed).isEmpty()) {
-            wrong(key, " needs " + needed.name() + ": a PEM file");
-        }
+        mistakes.addAll(TlsRules.clientMistakes(entry, keys));
     }
 
     private void lag() {
@@ -194,6 +173,6 @@ final class OutputRules {
 
     /// @param rest what follows the name of the key
     private void wrong(ConfigKey<?> key, String rest) {
-        mistakes.add(entry.where(key) + key.name() + rest);
+        mistakes.add(entry.about(key) + rest);
     }
 }

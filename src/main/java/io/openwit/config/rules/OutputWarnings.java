@@ -46,7 +46,7 @@ final class OutputWarnings {
             ConfigKey<?> certificate = Outputs.access(entry).tls().certificate();
             TlsFiles files = Outputs.tlsFiles(entry);
             Stream.concat(files.ending(now).stream(), files.unfitForClients().stream())
-                    .forEach(words -> warnings.add(entry.where(certificate) + certificate.name() + ": " + words));
+                    .forEach(words -> warnings.add(entry.about(certificate) + ": " + words));
             warnings.addAll(exclusions(config, entry));
         }
         rowsWithoutOutput(config).ifPresent(warnings::add);

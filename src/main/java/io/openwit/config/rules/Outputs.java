@@ -28,7 +28,6 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -120,8 +119,7 @@ public final class Outputs {
     }
 
     static TlsFiles tlsFiles(OutputEntry entry) {
-        TlsKeys keys = access(entry).tls();
-        return new TlsFiles(entry.get(keys.certificate()), entry.get(keys.key()), entry.get(keys.authorities()));
+        return access(entry).tls().files(entry);
     }
 
     static Protocol protocol(OutputEntry entry, OtlpAddress address) {
@@ -150,7 +148,7 @@ public final class Outputs {
             headers = headers(entry, headersOfFile(entry));
         } catch (MistakenFileException e) {
             throw new IllegalArgumentException(
-                    entry.where(OTLP_HEADERS_FILE) + OTLP_HEADERS_FILE.name() + ": " + e.getMessage(), e);
+                    entry.about(OTLP_HEADERS_FILE) + ": " + e.getMessage(), e);
         }
         return new OtlpEndpoint(
                 address.url(usesTls(entry)),

@@ -57,7 +57,7 @@ public final class PostgresRules {
         try {
             List<String> ignored = connects(config) ? address(config).ignored() : List.of();
             return ignored.stream()
-                    .map(name -> config.where(POSTGRES) + POSTGRES.name() + ": the option " + name
+                    .map(name -> config.about(POSTGRES) + ": the option " + name
                             + " has no effect; docs/postgres.md lists the options")
                     .toList();
         } catch (AddressException e) {

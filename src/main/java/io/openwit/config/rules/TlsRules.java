@@ -4,6 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.base.tls.TlsKeys;
 import io.openwit.base.tls.TlsSettings;
@@ -20,7 +21,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Tells where a node uses TLS, and checks the certificate files for it.
@@ -71,11 +71,8 @@ public final class TlsRules {
 
     /// The mistakes in the TLS with which this process would reach ingest nodes.
     static List<String> mistakesToIngestNodes(Config config) {
-        List<String> mistakes = new ArrayList<>();
-        if (isEnabled(config, BulkSettings.GATEWAY_TLS)) {
-            client(config, BulkSettings.GATEWAY_TLS, mistakes);
-        }
-        return mistakes;
+        TlsKeys keys = BulkSettings.GATEWAY_TLS;
+        return isEnabled(config, keys) ? clientMistakes(config, inForce(config, keys)) : List.of();
     }
 
     /// Whether a storage endpoint outside of this process uses TLS. The storage nodes of a lake call each other.
@@ -94,8 +91,7 @@ public final class TlsRules {
 
     /// The files of a door or a client: its own, or else those of the section `tls`.
     public static TlsFiles files(Config config, TlsKeys own) {
-        TlsKeys keys = inForce(config, own);
-        return new TlsFiles(config.get(keys.certificate()), config.get(keys.key()), config.get(keys.authorities()));
+        return inForce(config, own).files(config);
     }
 
     /// Replaces the keys of files that are not set by those of the section `tls`. A certificate and its key always
@@ -140,38 +136,21 @@ public final class TlsRules {
         List<String> mistakes = new ArrayList<>();
         for (TlsKeys door : doors(config)) {
             ConfigKey<?> because = config.get(door.enabled()).isPresent() ? door.enabled() : TlsSettings.TLS_ENABLED;
-            TlsKeys keys = inForce(config, door);
-            require(config, because, keys.certificate(), mistakes);
-            require(config, because, keys.key(), mistakes);
-            files(config, door, mistakes);
+            mistakes.addAll(mistakes(config, inForce(config, door), Optional.of(because)));
         }
         for (TlsKeys client : clients(config)) {
-            client(config, client, mistakes);
+            mistakes.addAll(clientMistakes(config, inForce(config, client)));
         }
         return mistakes.stream().distinct().toList();
-    }
-
-    private static void client(Config config, TlsKeys client, List<String> mistakes) {
-        TlsKeys keys = inForce(config, client);
-        if (config.get(keys.certificate()).isPresent()) {
-            require(config, keys.certificate(), keys.key(), mistakes);
-        } else if (config.get(keys.key()).isPresent()) {
-            require(config, keys.key(), keys.certificate(), mistakes);
-        }
-        files(config, client, mistakes);
     }
 
     /// This is no mistake, because the server may not ask for a certificate.
     private static Optional<String> unfit(Config config, TlsKeys client) {
         if (needsSharedPair(config, client)) {
-            return sharedPairUnfitForClients(config).map(words -> placed(config, TlsSettings.TLS_CERTIFICATE, words)
-                    + "; it is not shown in place of " + tokenOf(client).name());
+            return sharedPairUnfitForClients(config).map(words -> config.about(TlsSettings.TLS_CERTIFICATE) + ": "
+                    + words + "; it is not shown in place of " + tokenOf(client).name());
         }
-        return files(config, client).unfitForClients().map(words -> placed(config, client.certificate(), words));
-    }
-
-    private static String placed(Config config, ConfigKey<?> key, String words) {
-        return config.where(key) + key.name() + ": " + words;
+        return files(config, client).unfitForClients().map(words -> config.about(client.certificate()) + ": " + words);
     }
 
     private static List<TlsKeys> clients(Config config) {
@@ -189,28 +168,28 @@ public final class TlsRules {
         return clients;
     }
 
-    private static void require(
-            Config config, ConfigKey<?> because, ConfigKey<Optional<Path>> needed, List<String> mistakes) {
-        if (config.get(needed).isEmpty()) {
-            mistakes.add(config.where(because) + because.name() + " needs " + needed.name() + ": a PEM file");
-        }
+    /// The mistakes of a client, which needs both a certificate and its key, or neither.
+    static List<String> clientMistakes(Settings values, TlsKeys keys) {
+        return mistakes(values, keys,
+                Stream.of(keys.certificate(), keys.key()).filter(key -> values.get(key).isPresent()).findFirst());
     }
 
-    private static void files(Config config, TlsKeys own, List<String> mistakes) {
-        TlsKeys keys = inForce(config, own);
-        for (String mistake : files(config, own).mistakes()) {
-            mistakes.add(placed(config, keyOf(mistake, keys, config::get), mistake));
+    /// @param demanding the key because of which a certificate and its key are needed; empty if they are not
+    private static List<String> mistakes(Settings values, TlsKeys keys, Optional<? extends ConfigKey<?>> demanding) {
+        List<String> mistakes = new ArrayList<>();
+        for (ConfigKey<Optional<Path>> needed : List.of(keys.certificate(), keys.key())) {
+            if (demanding.isPresent() && values.get(needed).isEmpty()) {
+                mistakes.add(values.about(demanding.get()) + " needs " + needed.name() + ": a PEM file");
+            }
         }
-    }
-
-    /// The key of the file that one of [TlsFiles#mistakes] is about.
-    ///
-    /// @param files returns the value of a key
-    static ConfigKey<?> keyOf(String mistake, TlsKeys keys, Function<ConfigKey<Optional<Path>>, Optional<Path>> files) {
-        return Stream.of(keys.certificate(), keys.key(), keys.authorities())
-                .filter(key -> files.apply(key).filter(file -> mistake.startsWith(file + ":")).isPresent())
-                .findFirst()
-                .orElse(keys.certificate());
+        for (String mistake : keys.files(values).mistakes()) {
+            ConfigKey<?> ofFile = Stream.of(keys.certificate(), keys.key(), keys.authorities())
+                    .filter(key -> values.get(key).filter(file -> mistake.startsWith(file + ":")).isPresent())
+                    .findFirst()
+                    .orElse(keys.certificate());
+            mistakes.add(values.about(ofFile) + ": " + mistake);
+        }
+        return mistakes;
     }
 
     /// What the operator should know, although the node starts.
@@ -218,7 +197,7 @@ public final class TlsRules {
         List<String> warnings = new ArrayList<>();
         for (TlsKeys door : DOORS) {
             if (!isEnabled(config, door) && config.get(door.certificate()).isPresent()) {
-                warnings.add(config.where(door.certificate()) + door.certificate().name() + " has no effect, because "
+                warnings.add(config.about(door.certificate()) + " has no effect, because "
                         + door.enabled().name() + " is false");
             }
         }
@@ -227,7 +206,7 @@ public final class TlsRules {
         used.addAll(clients(config));
         for (TlsKeys keys : used) {
             ConfigKey<?> certificate = inForce(config, keys).certificate();
-            files(config, keys).ending(now).ifPresent(words -> warnings.add(placed(config, certificate, words)));
+            files(config, keys).ending(now).ifPresent(words -> warnings.add(config.about(certificate) + ": " + words));
         }
         for (TlsKeys client : clients(config)) {
             unfit(config, client).ifPresent(warnings::add);
@@ -271,7 +250,7 @@ public final class TlsRules {
                     .map(door -> inForce(config, door))
                     .filter(door -> config.get(door.authorities()).equals(config.get(node.authorities())))
                     .findFirst()
-                    .ifPresent(door -> warnings.add(config.where(node.authorities()) + node.authorities().name()
+                    .ifPresent(door -> warnings.add(config.about(node.authorities())
                             + " is also " + door.authorities().name() + ", so the certificate of a tenant counts as"
                             + " that of a node: use another CA for nodes"));
         }

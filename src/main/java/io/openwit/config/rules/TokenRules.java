@@ -1,5 +1,7 @@
 package io.openwit.config.rules;
 
+import static io.openwit.base.reload.MistakenFileException.collect;
+
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
@@ -28,8 +30,8 @@ public final class TokenRules {
         }
         List<String> mistakes = new ArrayList<>();
         for (ConfigKey<Optional<Path>> key : keys) {
-            config.get(key).ifPresent(file -> TokenFile.mistakes(file)
-                    .forEach(mistake -> mistakes.add(config.where(key) + key.name() + ": " + mistake)));
+            config.get(key).ifPresent(file -> collect(
+                    () -> TokenFile.read(file), mistake -> mistakes.add(config.about(key) + ": " + mistake)));
         }
         return mistakes;
     }

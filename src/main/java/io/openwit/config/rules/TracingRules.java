@@ -3,14 +3,17 @@ package io.openwit.config.rules;
 import static io.openwit.base.process.ProcessSettings.TRACING_AUTHORITIES;
 import static io.openwit.base.process.ProcessSettings.TRACING_ENDPOINT;
 import static io.openwit.base.process.ProcessSettings.TRACING_TOKEN_FILE;
+import static io.openwit.base.reload.MistakenFileException.collect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.net.Hosts;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.handoff.otlp.HeaderForm;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,28 +38,28 @@ public final class TracingRules {
         return new TlsFiles(Optional.empty(), Optional.empty(), config.get(TRACING_AUTHORITIES));
     }
 
-    /// All mistakes in the files, one line each. Without an endpoint the files are not read.
+    /// All mistakes in the endpoint and the files, one line each. Without an endpoint the files are not read.
     static List<String> mistakes(Config config) {
         Optional<String> endpoint = config.get(TRACING_ENDPOINT);
         List<String> mistakes = new ArrayList<>();
         if (endpoint.isEmpty()) {
             return mistakes;
         }
-        config.get(TRACING_TOKEN_FILE).ifPresent(file -> {
-            try {
-                token(file, ReloadedFiles.read(file));
-            } catch (MistakenFileException e) {
-                mistakes.add(placed(config, TRACING_TOKEN_FILE, String.valueOf(e.getMessage())));
+        try {
+            URI uri = new URI(endpoint.get());
+            if (Hosts.of(uri) == null || !endpoint.get().matches("https?:.*")) {
+                mistakes.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
             }
-        });
-        if (config.get(TRACING_AUTHORITIES).isPresent() && !endpoint.get().startsWith("https:")) {
-            mistakes.add(placed(config, TRACING_AUTHORITIES, "needs an endpoint that begins with https://"));
+        } catch (URISyntaxException e) {
+            mistakes.add(config.about(TRACING_ENDPOINT) + ": " + e.getMessage());
         }
-        authorities(config).mistakes().forEach(mistake -> mistakes.add(placed(config, TRACING_AUTHORITIES, mistake)));
+        config.get(TRACING_TOKEN_FILE).ifPresent(file -> collect(
+                () -> token(file, ReloadedFiles.read(file)),
+                mistake -> mistakes.add(config.about(TRACING_TOKEN_FILE) + ": " + mistake)));
+        if (config.get(TRACING_AUTHORITIES).isPresent() && !endpoint.get().startsWith("https:")) {
+            mistakes.add(config.about(TRACING_AUTHORITIES) + ": needs an endpoint that begins with https://");
+        }
+        authorities(config).mistakes().forEach(why -> mistakes.add(config.about(TRACING_AUTHORITIES) + ": " + why));
         return mistakes;
-    }
-
-    private static String placed(Config config, ConfigKey<?> key, String words) {
-        return config.where(key) + key.name() + ": " + words;
     }
 }

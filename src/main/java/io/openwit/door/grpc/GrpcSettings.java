@@ -20,7 +20,8 @@ public final class GrpcSettings {
             "address to listen on for OTLP over gRPC");
     public static final ConfigKey<Integer> GRPC_PORT = SECTION.key(
             "ingestion.grpc.port", PORT, 4317,
-                    "port for OTLP over gRPC; 0 picks a free port");
+            "port for OTLP over gRPC; 0 picks a free port");
+
     /// Positions in a request are ints, and its buffer has slack, so no door may take more than 512 MiB.
     public static final ConfigKey<Long> GRPC_MAX_MESSAGE = SECTION.key(
             "ingestion.grpc.max_message_size", size(KIB, 512 * MIB), 64 * MIB,
@@ -28,7 +29,8 @@ public final class GrpcSettings {
     public static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS = SECTION.key(
             "ingestion.grpc.max_connections", integer(16, 1_000_000), 16_384,
             "open connections; beyond it each new one evicts another one, if possible an idle one");
-    public static final TlsKeys GRPC_TLS = TlsKeys.ofDoor(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
+    public static final TlsKeys GRPC_TLS =
+            TlsKeys.ofDoor(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
 
     private GrpcSettings() {}
 }

@@ -19,10 +19,10 @@ public final class HttpSettings {
 
     public static final ConfigKey<String> HTTP_BIND = SECTION.key(
             "ingestion.http.bind", TEXT, "127.0.0.1",
-                    "address to listen on for OTLP over HTTP");
+            "address to listen on for OTLP over HTTP");
     public static final ConfigKey<Integer> HTTP_PORT = SECTION.key(
             "ingestion.http.port", PORT, 4318,
-                    "port for OTLP over HTTP; 0 picks a free port");
+            "port for OTLP over HTTP; 0 picks a free port");
     public static final ConfigKey<Integer> HTTP_MAX_REQUESTS = SECTION.key(
             "ingestion.http.max_concurrent_requests", integer(1, 100_000), 1024,
             "requests in flight at most; further ones get 503 with Retry-After");
@@ -37,7 +37,8 @@ public final class HttpSettings {
             "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
             "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""
                     + " stands for any text, and alone for all origins");
-    public static final TlsKeys HTTP_TLS = TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
+    public static final TlsKeys HTTP_TLS =
+            TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
 
     /// Metric readers send every 60 seconds and should find their connection open.
     private static final Duration HTTP_IDLE = Duration.ofSeconds(120);

@@ -40,14 +40,9 @@ public final class TokenFile implements Tokens {
                 clocks);
     }
 
-    /// All mistakes in a tokens file, one line each.
-    public static List<String> mistakes(Path file) {
-        try {
-            tokens(file, ReloadedFiles.read(file), Optional.empty());
-            return List.of();
-        } catch (MistakenFileException e) {
-            return e.mistakes();
-        }
+    /// Reads a tokens file once.
+    public static TokenSet read(Path file) throws MistakenFileException {
+        return tokens(file, ReloadedFiles.read(file), Optional.empty());
     }
 
     private TokenFile(ReloadedFiles<TokenSet> file, Clocks clocks) {

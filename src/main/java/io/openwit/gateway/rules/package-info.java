@@ -1,4 +1,4 @@
-/// Finds the operator's rules for the rows of a tenant. The package `otlp.rules` says what the rules mean.
+/// Finds the operator's rules for the rows of a tenant. The package `wire.otlp.rules` says what they mean.
 ///
 /// 1. [TenantRules] supplies the rules of a request, from the current [RuleBook].
 /// 2. [StableNames] renames attributes to their stable successors.

@@ -37,7 +37,7 @@ public final class BulkSettings {
             "address to listen on for batches from gateways and standalone members");
     public static final ConfigKey<Integer> INGEST_PORT = SECTION.key(
             "ingest_node.port", PORT, 50_051,
-                    "port for batches from gateways; 0 picks a free port");
+            "port for batches from gateways; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = SECTION.key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
             "tokens file with the tokens of the gateways and standalone members; read again when it changes");

@@ -117,8 +117,8 @@ class ExportFramesTest {
     @Test
     void atTheLimitANewConnectionEvictsAnIdleOne() throws Exception {
         try (OtlpGrpcServer small = new OtlpGrpcServer(
-                DoorKeys.with(DoorKeys.grpc(0, MAX_REQUEST_BYTES), GrpcSettings.GRPC_MAX_CONNECTIONS, 2), Optional.empty(),
-                behind.gateway, behind.telemetry, behind.virtualThreads)) {
+                DoorKeys.with(DoorKeys.grpc(0, MAX_REQUEST_BYTES), GrpcSettings.GRPC_MAX_CONNECTIONS, 2),
+                Optional.empty(), behind.gateway, behind.telemetry, behind.virtualThreads)) {
             small.start();
             try (FrameClient busy = new FrameClient(small.port())) {
                 assertThat(export(busy)).isEqualTo(OK);

@@ -116,9 +116,9 @@ class BulkTest {
 
         await().until(() -> client.step() || client.connected());
 
-        BulkClient expectingNode = client(
+        BulkClient expectingNode = started(
                 BulkClientConfig.of("127.0.0.1", server.port(), () -> TOKEN, Optional.empty(), Optional.of(NODE)));
-        await().until(expectingNode::step);
+        assertThat(expectingNode.connected()).isTrue();
         assertThat(client.fingerprintKey()).contains(KEY);
         assertThat(client.connected()).isTrue();
     }

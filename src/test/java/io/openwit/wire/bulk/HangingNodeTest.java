@@ -85,8 +85,8 @@ class HangingNodeTest {
         BulkClientConfig config = new BulkClientConfig(
                 "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
                 helloTimeout,
-                new Backoff(BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF), Optional.empty(),
-                Optional.of(NODE));
+                new Backoff(BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF),
+                Optional.empty(), Optional.of(NODE));
         client = new BulkClient(config, clocks, telemetry, threads, new Random(1));
         await().atMost(LIMIT).until(() -> {
             passedNanos.addAndGet(BulkClientConfig.DEFAULT_MAX_BACKOFF.toNanos());

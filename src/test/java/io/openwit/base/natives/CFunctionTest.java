@@ -1,0 +1,22 @@
+package io.openwit.base.natives;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.lang.foreign.FunctionDescriptor;
+import org.junit.jupiter.api.Test;
+
+class CFunctionTest {
+    private final CFunction abs = CFunction.ofSystem("abs", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+
+    @Test
+    void callReturnsTheResultOfTheFunction() {
+        assertThat(abs.call(-7)).isEqualTo(7);
+    }
+
+    @Test
+    void argumentOfAnotherTypeFailsBeforeTheCall() {
+        assertThatThrownBy(() -> abs.call(7L)).isInstanceOf(ClassCastException.class);
+    }
+}
