@@ -8,13 +8,16 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
+import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveGap;
 import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchivedFile;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.bucket.BucketListing;
+import io.openwit.follower.archive.bucket.BucketRestore;
 import io.openwit.wal.LostSectors;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -25,6 +28,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -103,11 +107,7 @@ final class ArchiveCommand extends CommandGroup {
         @Mixin
         OutputOptions.Configuration configuration = new OutputOptions.Configuration();
 
-        /// Whether the command reads the batches, and not only what lists them.
-        abstract boolean verifies();
-
-        /// @return whether nothing is damaged
-        abstract boolean print(ArchiveSelection selection) throws CommandException, IOException;
+        private boolean isWhole = true;
 
         @Override
         public final Integer call() throws CommandException, ConfigException, InterruptedException {
@@ -115,28 +115,34 @@ final class ArchiveCommand extends CommandGroup {
             if (!archiveOptions.isBucket() && configuration.isGiven()) {
                 throw CommandException.usage("--config and --set apply only to an archive in a bucket");
             }
-            try {
-                boolean isWhole = archiveOptions.isBucket() ? printBucket(selection) : print(selection);
+            boolean verifies = this instanceof Verify;
+            String verb = verifies ? "verifying" : "listing";
+            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, Unit.BYTES)) {
+                PrintWriter out = spec.commandLine().getOut();
+                if (archiveOptions.isBucket()) {
+                    try (ObjectStore store = configuration.objects()) {
+                        new BucketListing(out, damage -> tell(BucketRestore.lineOf(damage)))
+                                .print(archiveOptions.open(store), selection, verifies, bar::add);
+                    }
+                } else {
+                    print(selection, out, bar, damage -> tell(ArchiveRestore.lineOf(damage)));
+                }
+                if (verifies && isWhole) {
+                    out.println("no damage found");
+                }
                 return isWhole ? ExitCode.DONE : ExitCode.FAILED;
             } catch (IOException e) {
                 throw archiveOptions.unreadable(e);
             }
         }
 
-        private boolean printBucket(ArchiveSelection selection)
-                throws CommandException, ConfigException, IOException, InterruptedException {
-            String verb = verifies() ? "verifying" : "listing";
-            try (ObjectStore store = configuration.objects();
-                    ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, Unit.BYTES)) {
-                PrintWriter out = spec.commandLine().getOut();
-                ArchiveDamages damages = new ArchiveDamages(spec.commandLine().getErr());
-                new BucketListing(out, damages::print)
-                        .print(archiveOptions.open(store), selection, verifies(), bar::add);
-                if (verifies() && damages.isEmpty()) {
-                    out.println("no damage found");
-                }
-                return damages.isEmpty();
-            }
+        /// Prints the files of an archive on a disk.
+        abstract void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
+                throws CommandException, IOException;
+
+        private void tell(String damage) {
+            isWhole = false;
+            spec.commandLine().getErr().println("damaged: " + damage);
         }
     }
 
@@ -144,22 +150,16 @@ final class ArchiveCommand extends CommandGroup {
     @Command(name = "ls", description = "Lists days and files with their contents. Reads only the catalogues.")
     static final class List extends Listing {
         @Override
-        boolean verifies() {
-            return false;
-        }
-
-        @Override
-        boolean print(ArchiveSelection selection) throws CommandException, IOException {
+        void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
+                throws CommandException, IOException {
             ArchiveReader reader = archiveOptions.open(new LostSectors(new FileDisk()));
-            ArchiveDamages damages = new ArchiveDamages(spec.commandLine().getErr());
-            Table table = new Table(spec.commandLine().getOut());
-            reader.list(selection, table::print, damages::print);
+            Table table = new Table(out);
+            reader.list(part, table::print, damages);
             table.printSum();
             for (ArchiveGap gap : reader.gaps()) {
-                table.out.println("gap: positions " + gap.first() + " to " + gap.end() + " of the WAL, " + gap.bytes()
+                out.println("gap: positions " + gap.first() + " to " + gap.end() + " of the WAL, " + gap.bytes()
                         + " bytes, are not in the archive (" + gap.file() + ")");
             }
-            return damages.isEmpty();
         }
     }
 
@@ -169,24 +169,13 @@ final class ArchiveCommand extends CommandGroup {
             description = "Reads every byte and opens every batch. Exit code 1 if something is damaged.")
     static final class Verify extends Listing {
         @Override
-        boolean verifies() {
-            return true;
-        }
-
-        @Override
-        boolean print(ArchiveSelection selection) throws CommandException, IOException {
-            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "verifying", Unit.BYTES)) {
-                ArchiveReader reader = archiveOptions.open(new LostSectors(bar.countingReads(new FileDisk())));
-                bar.expect(() -> reader.sum(selection, ArchivedFile::length));
-                ArchiveDamages damages = new ArchiveDamages(spec.commandLine().getErr());
-                Table table = new Table(spec.commandLine().getOut());
-                new ArchiveVerifier(reader, selection, damages::print).verify(table::print);
-                table.printSum();
-                if (damages.isEmpty()) {
-                    table.out.println("no damage found");
-                }
-                return damages.isEmpty();
-            }
+        void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
+                throws CommandException, IOException {
+            ArchiveReader reader = archiveOptions.open(new LostSectors(bar.countingReads(new FileDisk())));
+            bar.expect(() -> reader.sum(part, ArchivedFile::length));
+            Table table = new Table(out);
+            new ArchiveVerifier(reader, part, damages).verify(table::print);
+            table.printSum();
         }
     }
 }

@@ -16,7 +16,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.handoff.otlp.client.OtlpClients;
+import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.resend.Target;
@@ -126,10 +126,10 @@ final class OutputOptions {
             Clocks clocks = new SystemClocks();
             return new Target(selection, () -> switch (output.backend()) {
                 case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> new OtlpResender(
-                        endpoint, OtlpClients.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
+                        endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
                         new SplittableRandom());
                 case OutputConfig.Backend.Flight(HandoffConfig flight) ->
-                    new FlightResender(flight.with(tls, flight.maxBatches()), clocks);
+                    new FlightResender(flight.forOutput(tls), clocks);
             }).checked();
         } catch (MistakenFileException | IOException e) {
             throw CommandException.usage("output " + output.name() + ": " + e.getMessage(), e);

@@ -60,7 +60,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
             for (Set<Key> portion : reader.portions(date, selection)) {
                 BatchIds passed = new BatchIds();
                 ArchiveReader.Day day = reader.read(date, portion);
-                day.damages().forEach(its -> resend.damaged(lineOf(its.file(), its.offset(), its.rows(), its.what())));
+                day.damages().forEach(damage -> resend.damaged(lineOf(damage)));
                 for (int attempt = 1; !restore(day, passed, attempt == ArchiveReader.MAX_ATTEMPTS, resend); attempt++) {
                     // A listed file has disappeared: it was merged into another one, or its day was deleted.
                     day = reader.read(date, portion);
@@ -132,6 +132,10 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
         OriginNote split = OriginNote.split(messages);
         KeptBatch kept = new KeptBatch(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
         resend.send(to, kept, messages.remaining());
+    }
+
+    public static String lineOf(ArchiveDamage damage) {
+        return lineOf(damage.file(), damage.offset(), damage.rows(), damage.what());
     }
 
     /// Describes damage in a file or an object for the operator.

@@ -152,7 +152,7 @@ public final class CopyFollowing implements Following {
                 wiring.clocks(), wiring.telemetry());
         RollCall.Self self = new RollCall.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
-        roll = new RollCall(around.store, self, wiring.clocks(), alarms);
+        roll = new RollCall(around.store, self, alarms);
         Grace grace = new Grace(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
         sweeper = new CopySweeper(
                 around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
@@ -209,7 +209,7 @@ public final class CopyFollowing implements Following {
 
     @Override
     public void takeOver() {
-        upkeep.start("copy-roll-call", roll);
+        upkeep.start("copy-roll-call", roll.job(wiring.clocks()));
         upkeep.start("copy-sweeper", sweeper);
         recoveries.start("copy-recovery", recovery);
     }

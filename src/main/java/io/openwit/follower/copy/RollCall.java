@@ -5,9 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// A start that another process has named is *foreign* for good, also after a restart, because its rows belong to that
 /// node's recipients. Only a process that knows that it was replaced hands its starts over.
 ///
-/// Owned by the thread that steps it. The methods that share state with the sweeper are synchronized.
-public final class RollCall implements Stepper {
+/// Owned by the thread of its [#job]. The methods that share state with the sweeper are synchronized.
+public final class RollCall {
     static final long READ_NANOS = 2_000_000_000L;
     static final int ANSWER_READS = 5;
 
@@ -56,9 +56,7 @@ public final class RollCall implements Stepper {
 
     private final ObjectStore store;
     private final Self self;
-    private final Clocks clocks;
     private final Alarms alarms;
-    private final Wakeup pause = new Wakeup();
 
     private final Set<String> foreign = new TreeSet<>();
     private List<String> savedForeign = List.of();
@@ -73,7 +71,6 @@ public final class RollCall implements Stepper {
     private long lastOtherAt = -ANSWER_READS;
 
     private boolean hasCalled;
-    private long nextReadNanos;
     private volatile long changes;
     private volatile @Nullable IOException failure;
 
@@ -84,12 +81,10 @@ public final class RollCall implements Stepper {
     /// @param file keeps the names of the foreign starts
     public record Self(CopyPlace place, List<CopyPlace> earlier, BooleanSupplier isReplaced, Disk disk, Path file) {}
 
-    public RollCall(ObjectStore store, Self self, Clocks clocks, Alarms alarms) throws IOException {
+    public RollCall(ObjectStore store, Self self, Alarms alarms) throws IOException {
         this.store = store;
         this.self = self;
-        this.clocks = clocks;
         this.alarms = alarms;
-        nextReadNanos = clocks.monotonicNanos();
         try {
             CheckedText.read(self.disk, self.file, KIND, List::copyOf).ifPresent(foreign::addAll);
         } catch (DamagedFileException e) {
@@ -174,11 +169,11 @@ public final class RollCall implements Stepper {
         }
     }
 
-    @Override
-    public boolean step() {
-        if (clocks.monotonicNanos() - nextReadNanos < 0) {
-            return false;
-        }
+    Job job(Clocks clocks) {
+        return Job.every(Duration.ofNanos(READ_NANOS), clocks, this::readRoll);
+    }
+
+    private void readRoll() {
         try {
             // The lines of a roll from before the first call may be those of ended processes.
             Optional<String> answer = answerTo(hasCalled ? read(store, self.place.node()) : List.of());
@@ -192,8 +187,6 @@ public final class RollCall implements Stepper {
             unbrokenFrom = reads + 1;
         }
         saveForeign();
-        nextReadNanos = clocks.monotonicNanos() + READ_NANOS;
-        return false;
     }
 
     /// Learns from a roll, and returns the next one if this process has to write.
@@ -253,10 +246,5 @@ public final class RollCall implements Stepper {
             LOG.warning(self.file + " cannot be written, so a restart may take the objects of a stopped node with this"
                     + " name: " + e.getMessage());
         }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        pause.await(maxNanos);
     }
 }

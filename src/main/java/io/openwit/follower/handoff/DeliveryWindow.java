@@ -29,6 +29,10 @@ public final class DeliveryWindow<D extends Delivery> {
         return deliveries.isEmpty();
     }
 
+    public int limit() {
+        return limit;
+    }
+
     public boolean full() {
         return deliveries.size() >= limit;
     }

@@ -46,7 +46,6 @@ public record Destination(String name, FlightEndpoint endpoint) {
         return name.equals(ONLY) || name.startsWith(ONLY + ".");
     }
 
-    /// The text that [#parse] reads.
     /// The endpoint that gets the batches of this one: that with its name, or else that with its address.
     public Optional<Destination> among(Collection<Destination> named) {
         return named.stream().filter(each -> each.name.equals(name)).findFirst()
@@ -60,6 +59,7 @@ public record Destination(String name, FlightEndpoint endpoint) {
                 : among(named);
     }
 
+    /// The text that [#parse] reads.
     @Override
     public String toString() {
         return name + "=" + endpoint;

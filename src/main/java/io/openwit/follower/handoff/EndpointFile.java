@@ -2,16 +2,15 @@ package io.openwit.follower.handoff;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 
 /// The form of `endpoints.txt`, in the WAL and in the archive: lines that end with a list of endpoints, and then the
 /// checksum of these lines.
@@ -43,17 +42,16 @@ final class EndpointFile {
     /// @throws IllegalArgumentException the checksum does not match
     static List<String> lines(String text) {
         int checksumAt = text.indexOf(CHECKSUM);
-        String lines = checksumAt < 0 ? text : text.substring(0, checksumAt);
-        if (checksumAt >= 0 && !text.substring(checksumAt).equals(checksum(lines))) {
+        List<String> lines = (checksumAt < 0 ? text : text.substring(0, checksumAt)).lines().toList();
+        if (checksumAt >= 0 && !text.equals(text(lines))) {
             throw new IllegalArgumentException("its checksum does not match");
         }
-        return lines.lines().toList();
+        return lines;
     }
 
     /// The text of a file with these lines.
     static String text(List<String> lines) {
-        String text = lines.stream().map(line -> line + "\n").collect(Collectors.joining());
-        return text + checksum(text);
+        return new String(CheckedText.seal("", lines), UTF_8);
     }
 
     /// The end of a line.
@@ -66,11 +64,5 @@ final class EndpointFile {
     /// @param first the index of the first endpoint among the words
     static List<Destination> endpoints(String[] words, int first) {
         return Arrays.stream(words).skip(first).map(Destination::parse).toList();
-    }
-
-    private static String checksum(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(UTF_8));
-        return CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
     }
 }

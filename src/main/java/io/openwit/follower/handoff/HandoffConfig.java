@@ -91,10 +91,10 @@ public record HandoffConfig(
                 DEFAULT_ANSWER_TIMEOUT);
     }
 
-    /// The same endpoint for an output.
-    public HandoffConfig with(Optional<ClientTls> newTls, int newMaxBatches) {
+    /// The same endpoint with the certificates and proxies of an output, which are opened after the configuration.
+    public HandoffConfig forOutput(Optional<ClientTls> newTls) {
         return new HandoffConfig(
-                endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, newMaxBatches,
+                endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, maxBatches,
                 compression, newTls, inside, Optional.of(Proxies.OF_PROCESS));
     }
 

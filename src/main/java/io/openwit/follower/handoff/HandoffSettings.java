@@ -14,6 +14,7 @@ import static io.openwit.base.keys.ValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
@@ -51,10 +52,10 @@ public final class HandoffSettings {
             "per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the"
                     + " endpoint sends no PutResult, and its final OK acknowledges the whole stream");
     public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = SECTION.key(
-            "handoff.flight.stream_batches", integer(1, 65_536), 256,
+            "handoff.flight.stream_batches", integer(1, 65_536), HandoffConfig.DEFAULT_STREAM_BATCHES,
             "with per_stream: batches after which a stream is closed");
     public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = SECTION.key(
-            "handoff.flight.max_in_flight_bytes", size(MIB, 4 * GIB), 32 * MIB,
+            "handoff.flight.max_in_flight_bytes", size(MIB, 4 * GIB), HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
             "bytes that are sent but not answered yet, for all endpoints together");
     public static final ConfigKey<Compression> FLIGHT_COMPRESSION = SECTION.key(
             "handoff.flight.compression", choice(Compression.class), Compression.LZ4,
@@ -65,4 +66,21 @@ public final class HandoffSettings {
                     + " redrive`");
 
     private HandoffSettings() {}
+
+    /// @param endpoints the number of all, which share the limits
+    public static HandoffConfig toStorage(
+            Wiring wiring, Destination to, int endpoints, Optional<StorageInside> inside) {
+        return new HandoffConfig(
+                to.endpoint(),
+                wiring.get(FLIGHT_TOKEN_FILE),
+                wiring.get(FLIGHT_ACKNOWLEDGE),
+                wiring.get(FLIGHT_STREAM_BATCHES),
+                wiring.get(FLIGHT_MAX_IN_FLIGHT) / endpoints,
+                HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
+                Handoff.MAX_WINDOW / endpoints,
+                wiring.get(FLIGHT_COMPRESSION),
+                wiring.tls().toStorage(),
+                inside,
+                Optional.empty());
+    }
 }

@@ -3,7 +3,6 @@ package io.openwit.follower.handoff;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.BatchId;
-import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Queue;
@@ -55,10 +54,7 @@ public final class LetterWriter {
     ///
     /// @param rows dictionaries and a record batch; copied before this returns
     public void write(BatchLetter letter, ByteBuffer rows, Listener listener) {
-        byte[] schema = Schemas.schemaMessage(letter.signal());
-        byte[] end = Schemas.endMark();
-        ByteBuffer stream = ByteBuffer.allocate(schema.length + rows.remaining() + end.length);
-        stream.put(schema).put(rows.duplicate()).put(end).flip();
+        ByteBuffer stream = Redrive.stream(letter.signal(), rows);
         writing++;
         executor.execute(() -> {
             String whyNot = "as its letter could not be written";

@@ -3,12 +3,21 @@ package io.openwit.follower.handoff;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
 
-/// Opens the rows of a dead letter.
+/// Converts between a sealed batch and the Arrow stream in a dead letter.
 public final class Redrive {
     private Redrive() {}
+
+    /// A copy of the dictionaries and the record batch, between the schema and the end mark.
+    public static ByteBuffer stream(Signal signal, ByteBuffer sealed) {
+        byte[] schema = Schemas.schemaMessage(signal);
+        byte[] end = Schemas.endMark();
+        ByteBuffer stream = ByteBuffer.allocate(schema.length + sealed.remaining() + end.length);
+        return stream.put(schema).put(sealed.duplicate()).put(end).flip();
+    }
 
     /// Finds the dictionaries and the record batch in a letter's Arrow stream: they stand between the schema and the
     /// end mark.

@@ -13,7 +13,6 @@ import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.Target;
-import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -123,9 +122,7 @@ public final class LetterResend implements Resend.Listener {
         try {
             KeptBatch rest = batch.without(taken);
             letters.shrink(
-                    requireNonNull(sent.get(batch.id())), rest.rows(),
-                    ByteBuffer.wrap(Schemas.schemaMessage(rest.signal())), rest.sealed(),
-                    ByteBuffer.wrap(Schemas.endMark()));
+                    requireNonNull(sent.get(batch.id())), rest.rows(), Redrive.stream(rest.signal(), rest.sealed()));
         } catch (IOException e) {
             throw new IOException("the letter of batch " + batch.id() + " may still hold " + taken.cardinality()
                     + " rows that were taken, and another redrive would repeat them: " + e.getMessage(), e);

@@ -2,10 +2,10 @@ package io.openwit.follower.output;
 
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.Target;
-import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -16,8 +16,7 @@ import java.util.Optional;
 public record CopyTarget(Target way, Optional<AnsweredBatches> answered, RefusedRows refusals) {
     static CopyTarget of(Selection selection, Target.Connector connector, BatchLetters letters) {
         return new CopyTarget(new Target(selection, connector), Optional.empty(), (letter, sealed) -> {
-            ByteBuffer schema = ByteBuffer.wrap(Schemas.schemaMessage(letter.signal()));
-            if (!letters.keep(letter, schema, sealed.duplicate(), ByteBuffer.wrap(Schemas.endMark()))) {
+            if (!letters.keep(letter, Redrive.stream(letter.signal(), sealed))) {
                 throw new IOException(letter.reason() + "; the dead letters are full: see deadletter.max_bytes");
             }
         });

@@ -2,6 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalStart;
+import io.openwit.base.process.CommandException;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.ProgressFile;
@@ -45,8 +46,8 @@ public final class OutputChanges {
     }
 
     /// @param hasArchive whether the archive is enabled
-    /// @throws OwedRowsException nothing was deleted
-    public void apply(List<OutputConfig> outputs, boolean hasArchive) throws IOException, OwedRowsException {
+    /// @throws CommandException the start would lose rows of an output that is gone; nothing was deleted
+    public void apply(List<OutputConfig> outputs, boolean hasArchive) throws IOException, CommandException {
         Set<OutputDirectory> gone = new LinkedHashSet<>(OutputDirectory.all(disk, data));
         for (String follower : followers.positions().keySet()) {
             if (follower.startsWith(OutputDirectory.FOLLOWER_PREFIX)) {
@@ -78,12 +79,12 @@ public final class OutputChanges {
 
     /// Lets the WAL keep nothing for storage, for `handoff.enabled: false`.
     ///
-    /// @throws OwedRowsException storage is owed batches
-    public void releaseHandoff() throws IOException, OwedRowsException {
+    /// @throws CommandException storage is owed batches
+    public void releaseHandoff() throws IOException, CommandException {
         List<String> handoffs = followers.positions().keySet().stream().filter(Destination::isFollower).toList();
         for (String handoff : handoffs) {
             if (followers.isOwed(handoff, wal.durable())) {
-                throw new OwedRowsException("handoff.enabled is false, but the WAL has batches that storage has not"
+                throw CommandException.usage("handoff.enabled is false, but the WAL has batches that storage has not"
                         + " answered: run the node with the handoff until `openwit drain` ends, or use another"
                         + " node.data_dir; to give these batches up, delete " + followers.path(handoff));
             }
@@ -117,11 +118,11 @@ public final class OutputChanges {
                 + to.name());
     }
 
-    private void remove(OutputDirectory output, boolean hasArchive) throws IOException, OwedRowsException {
+    private void remove(OutputDirectory output, boolean hasArchive) throws IOException, CommandException {
         WalPosition position = followers.positions().get(output.follower());
         if (position != null && followers.isOwed(output.follower(), wal.durable())) {
             if (!hasArchive) {
-                throw new OwedRowsException("output " + output.name() + " is not configured any more, but has not sent "
+                throw CommandException.usage("output " + output.name() + " is not configured any more, but has not sent "
                         + (wal.durable().bytes() - position.bytes()) + " bytes of the WAL, and there is no archive to"
                         + " keep them: configure it again until it has caught up; to give these rows up, delete "
                         + followers.path(output.follower()));

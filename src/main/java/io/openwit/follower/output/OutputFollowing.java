@@ -28,7 +28,7 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.OtlpWire;
 import io.openwit.follower.handoff.otlp.ProgressFile;
-import io.openwit.follower.handoff.otlp.client.OtlpClients;
+import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.letters.LetterFollowing;
 import io.openwit.follower.letters.LetterRoute;
 import io.openwit.follower.letters.RecipientLetters;
@@ -107,7 +107,7 @@ public final class OutputFollowing extends HandoffFollowing {
             for (OutputConfig config : configs) {
                 outputs.add(open(config));
             }
-        } catch (OwedRowsException | MistakenFileException e) {
+        } catch (MistakenFileException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
         gapFiles = changes.gapsOf(outputs.stream().map(Running::directory).toList());
@@ -140,18 +140,18 @@ public final class OutputFollowing extends HandoffFollowing {
                 Backlog<OtlpDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new OtlpWire(
-                        endpoint, OtlpClients.following(current, tls, wiring.clocks()), backlog,
+                        endpoint, BackendClient.following(current, tls, wiring.clocks()), backlog,
                         new ProgressFile(disk, directory.progress()), wiring.clocks(), random, telemetry);
                 yield handoff(config, directory, backlog, wire, random);
             }
-            case OutputConfig.Backend.Flight(HandoffConfig flight) -> {
-                refused = letters.open(config.name(), follower, directory.letters(), route(flight, tls, recipient));
-                connector = () -> new FlightResender(flight.with(tls, flight.maxBatches()), wiring.clocks());
+            case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
+                HandoffConfig flight = configured.forOutput(tls);
+                refused = letters.open(config.name(), follower, directory.letters(), route(flight, recipient));
+                connector = () -> new FlightResender(flight, wiring.clocks());
                 Backlog<FlightDelivery> backlog =
                         new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
                 HandoffWire wire = new FlightWire(
-                        flight.with(tls, window), backlog, node.node(), node.epoch(), wiring.clocks(), random,
-                        telemetry);
+                        flight, backlog, node.node(), node.epoch(), wiring.clocks(), random, telemetry);
                 yield handoff(config, directory, backlog, wire, random);
             }
         };
@@ -169,13 +169,13 @@ public final class OutputFollowing extends HandoffFollowing {
     private LetterRoute.Otlp route(
             Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
         return new LetterRoute.Otlp(patience -> new OtlpResender(
-                current.get(), OtlpClients.following(current, tls, wiring.clocks()), patience,
+                current.get(), BackendClient.following(current, tls, wiring.clocks()), patience,
                 wiring.clocks(), wiring.random()).countingFor(recipient));
     }
 
-    private LetterRoute route(HandoffConfig flight, Optional<ClientTls> tls, Recipient.Output recipient) {
+    private LetterRoute route(HandoffConfig flight, Recipient.Output recipient) {
         return new LetterRoute.Flight(
-                _ -> flight.with(tls, flight.maxBatches()), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
+                _ -> flight, wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
                 letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
     }
 
@@ -213,8 +213,8 @@ public final class OutputFollowing extends HandoffFollowing {
         if (!directories.isEmpty()) {
             threads.start("output-watch", new OutputWatch(
                     directories, wiring.directory().path().toAbsolutePath(),
-                    wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired, wiring.clocks(),
-                    wiring.telemetry().alarms()));
+                    wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired, wiring.telemetry().alarms())
+                    .job(wiring.clocks()));
         }
     }
 

@@ -1,12 +1,12 @@
 package io.openwit.follower.output;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.logging.Level;
@@ -15,43 +15,17 @@ import java.util.logging.Logger;
 /// Raises and clears the alarms that stand as long as files exist: `output-gap` and `output-removed`. Operators and
 /// `archive restore` delete these files while the node runs.
 ///
-/// Owned by the thread that steps it.
-public final class OutputWatch implements Stepper {
+/// @param outputs the configured ones, and those that were removed
+/// @param data the data directory
+/// @param isRepaired whether the node is filling gaps of an output from the copy of the WAL
+record OutputWatch(
+        List<OutputDirectory> outputs, Path data, boolean hasArchive, Predicate<OutputDirectory> isRepaired,
+        Alarms alarms) {
     private static final Logger LOG = Logger.getLogger(OutputWatch.class.getName());
-    private static final long LOOK_NANOS = 500_000_000L;
+    private static final Duration PERIOD = Duration.ofMillis(500);
 
-    private final List<OutputDirectory> outputs;
-    private final Path data;
-    private final boolean hasArchive;
-    private final Predicate<OutputDirectory> isRepaired;
-    private final Clocks clocks;
-    private final Alarms alarms;
-    private final Wakeup pause = new Wakeup();
-    private long nextLookNanos;
-
-    /// @param outputs the configured ones, and those that were removed
-    /// @param data the data directory
-    /// @param isRepaired whether the node is filling gaps of an output from the copy of the WAL
-    public OutputWatch(
-            List<OutputDirectory> outputs, Path data, boolean hasArchive, Predicate<OutputDirectory> isRepaired,
-            Clocks clocks, Alarms alarms) {
-        this.isRepaired = isRepaired;
-        this.outputs = List.copyOf(outputs);
-        this.data = data;
-        this.hasArchive = hasArchive;
-        this.clocks = clocks;
-        this.alarms = alarms;
-        nextLookNanos = clocks.monotonicNanos();
-    }
-
-    @Override
-    public boolean step() {
-        long now = clocks.monotonicNanos();
-        if (now - nextLookNanos >= 0) {
-            nextLookNanos = now + LOOK_NANOS;
-            outputs.forEach(this::look);
-        }
-        return false;
+    Job job(Clocks clocks) {
+        return Job.every(PERIOD, clocks, () -> outputs.forEach(this::look));
     }
 
     private void look(OutputDirectory output) {
@@ -85,10 +59,5 @@ public final class OutputWatch implements Stepper {
         }
         alarms.raise(Alarm.OUTPUT_GAP, output.name(), "output " + output.name() + what + " up to " + bytes
                 + " bytes of the WAL; " + remedy + "; to give them up, delete the files in " + output.gaps());
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        pause.await(maxNanos);
     }
 }

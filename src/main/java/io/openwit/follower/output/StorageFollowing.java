@@ -171,18 +171,7 @@ public final class StorageFollowing extends HandoffFollowing {
     private static HandoffConfig config(Wiring wiring, Target target, Destination to, int endpoints) {
         // An endpoint of an earlier configuration may still be owed batches. It is not in this process.
         Optional<StorageInside> inside = target.inside().filter(_ -> target.endpoints().contains(to));
-        return new HandoffConfig(
-                to.endpoint(),
-                wiring.get(HandoffSettings.FLIGHT_TOKEN_FILE),
-                wiring.get(HandoffSettings.FLIGHT_ACKNOWLEDGE),
-                wiring.get(HandoffSettings.FLIGHT_STREAM_BATCHES),
-                wiring.get(HandoffSettings.FLIGHT_MAX_IN_FLIGHT) / endpoints,
-                HandoffConfig.DEFAULT_ANSWER_TIMEOUT,
-                Handoff.MAX_WINDOW / endpoints,
-                wiring.get(HandoffSettings.FLIGHT_COMPRESSION),
-                wiring.tls().toStorage(),
-                inside,
-                Optional.empty());
+        return HandoffSettings.toStorage(wiring, to, endpoints, inside);
     }
 
     /// The endpoint that has refused the letter, also if it has moved, or the tenant's present endpoint if that one is

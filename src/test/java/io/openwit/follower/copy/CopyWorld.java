@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Erased;
@@ -83,7 +84,7 @@ final class CopyWorld implements AutoCloseable {
     CopyFollower copy;
     CopyRecovery recovery;
     CopySweeper sweeper;
-    RollCall roll;
+    Job roll;
     boolean isReplaced;
 
     /// The attempts that have begun, and have not reached the bucket yet.
@@ -157,13 +158,14 @@ final class CopyWorld implements AutoCloseable {
         List<CopyPlace> earlier =
                 wal.ends().keySet().stream().map(each -> new CopyPlace(NODE, each.epoch(), each.incarnation()))
                         .toList();
-        roll = new RollCall(
-                rolls, new RollCall.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")), clocks,
+        RollCall call = new RollCall(
+                rolls, new RollCall.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")),
                 telemetry.alarms());
+        roll = call.job(clocks);
         landedSinceNanos = OptionalLong.empty();
         noteLanded();
         sweeper = new CopySweeper(
-                bucket, copy, recovery, roll, wal.durable(), new Grace(KEEP, () -> landedSinceNanos), Runnable::run,
+                bucket, copy, recovery, call, wal.durable(), new Grace(KEEP, () -> landedSinceNanos), Runnable::run,
                 clocks, telemetry);
     }
 

@@ -20,7 +20,8 @@ public record BucketRestore(
         implements BatchSource {
     @Override
     public void read(Resend resend) throws IOException, InterruptedException {
-        reader.visit(selection, (batch, isRepeat) -> isRepeat || offer(batch, resend), damage -> tell(damage, resend));
+        reader.visit(selection, (batch, isRepeat) -> isRepeat || offer(batch, resend),
+                damage -> resend.damaged(lineOf(damage)));
     }
 
     /// @return false if this copy of the batch is damaged
@@ -35,12 +36,12 @@ public record BucketRestore(
             }
             return true;
         } catch (MalformedBatchException e) {
-            tell(found.damage(e.getMessage() + "; not sent"), resend);
+            resend.damaged(lineOf(found.damage(e.getMessage() + "; not sent")));
             return false;
         }
     }
 
-    private static void tell(Damage damage, Resend resend) {
-        resend.damaged(ArchiveRestore.lineOf(damage.object(), damage.offset(), damage.rows(), damage.what()));
+    public static String lineOf(Damage damage) {
+        return ArchiveRestore.lineOf(damage.object(), damage.offset(), damage.rows(), damage.what());
     }
 }

@@ -86,11 +86,4 @@ final class BatchStream {
         boolean owes = !inFlight().isEmpty() || call.isFinishing() || sent() == 0 && !call.ready();
         return owes ? now - progressAtNanos : 0;
     }
-
-    /// For how long nothing has happened on this stream, though it is usable.
-    ///
-    /// @return nanoseconds; 0 while the endpoint owes something
-    long idleNanos(long now) {
-        return inFlight().isEmpty() && !call.isFinishing() ? now - progressAtNanos : 0;
-    }
 }

@@ -2,20 +2,18 @@ package io.openwit.follower.handoff.flight;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.flight.FlightConnection.Response;
 import io.openwit.wire.flight.OtherEndpoints;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
@@ -67,7 +65,7 @@ public final class EpochNotice implements Runnable {
     private Status tellUntilAnswered() throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
             while (true) {
-                Status status = tell(connection, new SenderEpoch(sender, epoch), others, ANSWER_TIMEOUT).status;
+                Status status = tell(connection, new SenderEpoch(sender, epoch), others, ANSWER_TIMEOUT).status();
                 if (!isTransient(status)) {
                     return status;
                 }
@@ -81,29 +79,24 @@ public final class EpochNotice implements Runnable {
     /// @return empty if the endpoint does not answer in time, or does not know the action
     public static OptionalLong ask(HandoffConfig config, NodeId sender, Duration limit) throws InterruptedException {
         try (FlightConnection connection = new FlightConnection(config)) {
-            Answer answer = tell(connection, new SenderEpoch(sender, 0), List.of(), limit);
-            return answer.status.isOk() ? OptionalLong.of(answer.highest) : OptionalLong.empty();
+            Response answer = tell(connection, new SenderEpoch(sender, 0), List.of(), limit);
+            return answer.status().isOk()
+                    ? OptionalLong.of(Long.parseLong(new String(answer.body(), US_ASCII)))
+                    : OptionalLong.empty();
+        } catch (NumberFormatException e) {
+            LOG.log(Level.FINE, "an endpoint answers an epoch that is no number", e);
+            return OptionalLong.of(0);
         }
     }
 
-    /// @param highest the highest epoch that the endpoint knows of the node
-    private record Answer(Status status, long highest) {}
-
-    private static Answer tell(FlightConnection connection, SenderEpoch notice, List<String> others, Duration limit)
+    private static Response tell(FlightConnection connection, SenderEpoch notice, List<String> others, Duration limit)
             throws InterruptedException {
-        CompletableFuture<Answer> answer = new CompletableFuture<>();
         try {
-            ClientCall<SenderEpoch, byte[]> call = connection.tell(CallOptions.DEFAULT
-                    .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS));
             Metadata headers = connection.headers();
             OtherEndpoints.put(headers, others);
-            call.start(new Listener(answer), headers);
-            call.request(2);
-            call.sendMessage(notice);
-            call.halfClose();
-            return answer.get();
+            return connection.ask(SenderEpoch.METHOD, headers, notice, limit).get();
         } catch (IOException e) {
-            return new Answer(Status.UNAVAILABLE.withCause(e), 0);
+            return new Response(Status.UNAVAILABLE.withCause(e), new byte[0]);
         } catch (ExecutionException e) {
             throw new IllegalStateException("the answer is never a failure", e);
         }
@@ -118,28 +111,5 @@ public final class EpochNotice implements Runnable {
             case UNAVAILABLE, DEADLINE_EXCEEDED, UNAUTHENTICATED, PERMISSION_DENIED -> true;
             default -> false;
         };
-    }
-
-    private static final class Listener extends ClientCall.Listener<byte[]> {
-        private final CompletableFuture<Answer> answer;
-        private long highest;
-
-        Listener(CompletableFuture<Answer> answer) {
-            this.answer = answer;
-        }
-
-        @Override
-        public void onMessage(byte[] body) {
-            try {
-                highest = Long.parseLong(new String(body, US_ASCII));
-            } catch (NumberFormatException e) {
-                LOG.log(Level.FINE, "an endpoint answers an epoch that is no number", e);
-            }
-        }
-
-        @Override
-        public void onClose(Status status, Metadata trailers) {
-            answer.complete(new Answer(status, highest));
-        }
     }
 }

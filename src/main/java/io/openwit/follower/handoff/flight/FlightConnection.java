@@ -8,6 +8,7 @@ import io.grpc.ClientCall;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
@@ -22,14 +23,14 @@ import io.openwit.base.tls.TlsFailure;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.wire.flight.BatchLookup;
 import io.openwit.wire.flight.JoinedMessages;
-import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 
@@ -122,14 +123,34 @@ final class FlightConnection implements AutoCloseable {
         return new PutStream<>(call, headers, signal, acknowledge, events, news);
     }
 
-    /// Prepares a call that tells the endpoint this node's epoch.
-    ClientCall<SenderEpoch, byte[]> tell(CallOptions options) {
-        return channel.newCall(SenderEpoch.METHOD, options);
-    }
+    /// How a question has ended.
+    ///
+    /// @param body empty if the endpoint has sent none
+    record Response(Status status, byte[] body) {}
 
-    /// Prepares a call that asks the endpoint which batches it lacks.
-    ClientCall<byte[], byte[]> lookUp(CallOptions options) {
-        return channel.newCall(BatchLookup.METHOD, options);
+    /// Sends one message. The result completes within the limit, and never with an exception.
+    <Q> CompletableFuture<Response> ask(
+            MethodDescriptor<Q, byte[]> method, Metadata headers, Q question, Duration limit) {
+        CompletableFuture<Response> response = new CompletableFuture<>();
+        ClientCall<Q, byte[]> call =
+                channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS));
+        call.start(new ClientCall.Listener<>() {
+            private byte[] body = {};
+
+            @Override
+            public void onMessage(byte[] message) {
+                body = message;
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                response.complete(new Response(status, body));
+            }
+        }, headers);
+        call.request(2);
+        call.sendMessage(question);
+        call.halfClose();
+        return response;
     }
 
     /// Gives the next stream a new connection. The present one may be dead, and TCP needs a quarter of an hour to

@@ -113,7 +113,7 @@ public final class FlightWire implements HandoffWire {
             Telemetry telemetry) {
         this.backlog = backlog;
         window = backlog.window();
-        refusals = new Refusals(config, backlog, clocks, random, telemetry);
+        refusals = new Refusals(backlog, clocks, random, telemetry);
         lanes = new Lanes(config, connection, backlog, refusals, sender, clocks.monotonicNanos(), random, telemetry);
         messages = new BatchMessages(sender, senderEpoch, new SentRows(config.compression(), config.inside()));
         outbox = new Outbox(backlog, messages, lanes, refusals, telemetry);

@@ -11,7 +11,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
-import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.LetterWriter;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.wal.Frame;
@@ -104,9 +103,9 @@ final class Refusals {
     /// @param isProven whether the endpoint has refused a batch for good, and took others meanwhile
     private record Suspicion(long refusedAtNanos, int taken, boolean isProven) {}
 
-    Refusals(HandoffConfig config, Backlog<?> backlog, Clocks clocks, RandomGenerator random, Telemetry telemetry) {
+    Refusals(Backlog<?> backlog, Clocks clocks, RandomGenerator random, Telemetry telemetry) {
         recipient = backlog.recipient();
-        maxBatches = config.maxBatches();
+        maxBatches = backlog.window().limit();
         letters = backlog.letters();
         this.clocks = clocks;
         this.random = random;

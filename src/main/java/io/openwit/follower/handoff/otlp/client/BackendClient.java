@@ -1,7 +1,9 @@
 package io.openwit.follower.handoff.otlp.client;
 
+import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.Reply;
@@ -12,12 +14,32 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Gives a request its headers, compresses it, and passes it to the [Transport] of its protocol. Owned by one thread.
-final class BackendClient implements OtlpClient {
+public final class BackendClient implements OtlpClient {
 
     private final Supplier<OtlpEndpoint> current;
     private final RequestCompressor compressor;
     private final Transport transport;
     private boolean isClosed;
+
+    /// Connects with the first request.
+    ///
+    /// @param tls used if the URL begins with `https://`; empty for the CAs of the JVM
+    public static OtlpClient to(OtlpEndpoint endpoint, Optional<ClientTls> tls, Clocks clocks) {
+        return following(() -> endpoint, tls, clocks);
+    }
+
+    /// As [#to], for a backend whose headers change.
+    ///
+    /// @param current called for each request; its results differ only in their headers
+    public static OtlpClient following(Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Clocks clocks) {
+        OtlpEndpoint endpoint = current.get();
+        BackendAddress address = BackendAddress.of(endpoint.url(), tls);
+        Transport transport = switch (endpoint.protocol()) {
+            case HTTP -> new HttpTransport(endpoint, address, clocks);
+            case GRPC -> new GrpcTransport(endpoint, address, clocks);
+        };
+        return new BackendClient(current, transport);
+    }
 
     /// @param transport owned by this
     BackendClient(Supplier<OtlpEndpoint> current, Transport transport) {

@@ -62,7 +62,7 @@ final class ClientFixture implements AutoCloseable {
     /// Sends from the middle of an array, and overwrites the array when the client returns.
     CompletableFuture<Reply> start(Signal signal, byte[] request) {
         if (client == null) {
-            client = OtlpClients.to(
+            client = BackendClient.to(
                     new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout),
                     tls, clocks);
         }

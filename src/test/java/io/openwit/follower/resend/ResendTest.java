@@ -1,0 +1,317 @@
+package io.openwit.follower.resend;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.Stepper;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.objects.BucketConfig;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStores;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.archive.Archive;
+import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveRestore;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.bucket.BucketReader;
+import io.openwit.follower.archive.bucket.BucketRestore;
+import io.openwit.follower.archive.bucket.Shipper;
+import io.openwit.follower.archive.bucket.ShipperConfig;
+import io.openwit.follower.copy.CopyFollower;
+import io.openwit.follower.copy.CopyPlace;
+import io.openwit.follower.copy.CopyRecipients;
+import io.openwit.follower.copy.LostCopy;
+import io.openwit.follower.copy.SkippedRanges;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.FakeStorage;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.FollowedWal;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.otlp.OtlpClient;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.otlp.Reply;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.letters.LetterResend;
+import io.openwit.follower.output.WalReplay;
+import io.openwit.wal.Follower;
+import io.openwit.wal.Frame;
+import io.openwit.wal.WalVerifier;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.arrow.flight.CallStatus;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Runs each source against both wires, on real files and without a node. Each source has the batches a, b and c.
+class ResendTest {
+    private static final List<String> ROWS = List.of("<a1>", "<b1>", "<b2>", "<b3>", "<c1>");
+    private static final Pattern ROW = Pattern.compile("<[abc]\\d>");
+    private static final Destination ENDPOINT = Destination.parse("handoff=grpc://127.0.0.1:1");
+    private static final Reply TAKEN = new Reply.Taken(0, "");
+
+    @TempDir
+    Path dir;
+
+    private final Disk disk = new FileDisk();
+    private final TestClocks clocks = new TestClocks(1_800_000_000_000_000_000L);
+    private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+    private final ObjectStore store = new ObjectStores(
+            new BucketConfig(Optional.empty(), Optional.empty(), false, Optional.empty()), telemetry.metrics());
+    private final List<String> taken = new CopyOnWriteArrayList<>();
+    private final List<String> lines = new ArrayList<>();
+    private List<BatchId> ids;
+    private BatchLetters letters;
+
+    enum Kind {
+        WAL,
+        ARCHIVE,
+        ARCHIVE_IN_BUCKET,
+        WAL_COPY,
+        LETTERS
+    }
+
+    enum Wire {
+        FLIGHT,
+        OTLP
+    }
+
+    static Stream<Arguments> ways() {
+        return Stream.of(Kind.values())
+                .flatMap(kind -> Stream.of(Wire.values()).map(wire -> Arguments.of(kind, wire)));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    @ParameterizedTest
+    @MethodSource("ways")
+    void damageCostsOnlyItsBatchAndIsReported(Kind kind, Wire wire) throws Exception {
+        fill(kind);
+        damage("<b1>");
+
+        assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isFalse();
+
+        assertThat(taken).containsExactly("<a1>", "<c1>");
+        assertThat(lines).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("ways")
+    void laterRunsSendOnlyWhatWasRefused(Kind kind, Wire wire) throws Exception {
+        fill(kind);
+
+        assertThat(isCompleteAfterRun(kind, wire, refusing("<b2>", "<b3>"))).isFalse();
+        assertThat(lines).singleElement().asString().contains(ids.get(1).toString(), "bad row");
+        assertThat(taken).contains("<a1>", "<c1>");
+        assertThat(isCompleteAfterRun(kind, wire, refusing("<b3>"))).isFalse();
+        assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isTrue();
+
+        assertThat(taken).containsExactlyInAnyOrderElementsOf(ROWS);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPartialSuccessIsNeverComplete(Kind kind) throws Exception {
+        fill(kind);
+
+        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> new Reply.Taken(1, "too old"))).isFalse();
+        assertThat(taken).isEqualTo(ROWS);
+
+        taken.clear();
+        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> TAKEN)).isTrue();
+        assertThat(taken).as("only a letter is given up").isEqualTo(kind == Kind.LETTERS ? List.of() : ROWS);
+    }
+
+    /// The Flight endpoint goes away. The run to the OTLP backend is interrupted in the middle of a batch.
+    @ParameterizedTest
+    @MethodSource("ways")
+    void aRunThatBreaksOffIsContinuedWithoutRepeats(Kind kind, Wire wire) throws Exception {
+        fill(kind);
+
+        assertThat(isCompleteAfterRun(kind, wire, rows -> {
+            if (wire == Wire.OTLP && rows.size() > 1) {
+                return new Reply.TooLarge("413");
+            }
+            return rows.contains("<b2>") ? new Reply.Failed("going away", Optional.empty(), false) : TAKEN;
+        })).isFalse();
+        assertThat(taken).isEqualTo(ROWS.subList(0, wire == Wire.OTLP ? 2 : 1));
+        assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isTrue();
+
+        assertThat(taken).isEqualTo(ROWS);
+    }
+
+    private static Function<List<String>, Reply> refusing(String... bad) {
+        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new Reply.Invalid("bad row") : TAKEN;
+    }
+
+    // --- the sources
+
+    private void fill(Kind kind) throws IOException {
+        try (FollowedWal wal = new FollowedWal(dir, clocks)) {
+            Follower follower = wal.follower("source", true);
+            wal.append(TestBatches.logs(TenantId.DEFAULT, "<a1>"));
+            wal.append(TestBatches.logs(TenantId.DEFAULT, "<b1>", "<b2>", "<b3>"));
+            wal.append(TestBatches.logs(TenantId.DEFAULT, "<c1>"));
+            ids = wal.ids();
+            switch (kind) {
+                case WAL -> {}
+                case ARCHIVE, ARCHIVE_IN_BUCKET -> archive(follower);
+                case WAL_COPY -> drain(new CopyFollower(
+                        new CopyPlace(bucket(), wal.epoch(), wal.incarnation()), store, follower,
+                        new CopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
+                        new SkippedRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
+                        Runnable::run, clocks, new Random(1), telemetry));
+                case LETTERS -> keepLetters(follower);
+            }
+        }
+    }
+
+    private void archive(Follower follower) throws IOException {
+        Path files = dir.resolve("archive");
+        try (Archive archive =
+                new Archive(ArchiveConfig.at(files, 1 << 30), follower, disk, clocks, new Random(1), telemetry)) {
+            drain(archive);
+            drain(new Shipper(
+                    new ShipperConfig(files, dir.resolve("tmp"), bucket(), FollowedWal.NODE, 7, 1 << 20), store, disk,
+                    new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
+                    new Random(1), telemetry));
+        }
+    }
+
+    private void keepLetters(Follower follower) throws IOException {
+        letters = new BatchLetters(disk, dir.resolve("deadletter"), 1 << 20, telemetry);
+        for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
+            BatchLetter letter = new BatchLetter(
+                    frame.id(), frame.origin(), TenantId.DEFAULT, Signal.LOGS, frame.header().rows(), Instant.EPOCH,
+                    BatchLetter.TRANSFER, "earlier", "refused", 0, 0);
+            letters.keep(letter, Redrive.stream(Signal.LOGS, frame.rows()));
+        }
+    }
+
+    private void drain(Stepper stepper) {
+        for (int i = 0; i < 10; i++) {
+            stepper.step();
+            clocks.advanceMillis(10_000);
+        }
+    }
+
+    private ObjectUrl bucket() throws IOException {
+        return ObjectUrl.of(Files.createDirectories(dir.resolve("bucket")));
+    }
+
+    /// Changes a row in every file that has it.
+    private void damage(String row) throws IOException {
+        try (Stream<Path> files = Files.walk(dir)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Files.writeString(file, Files.readString(file, ISO_8859_1).replace(row, "<xx>"), ISO_8859_1);
+            }
+        }
+    }
+
+    private boolean isCompleteAfterRun(Kind kind, Target to) {
+        try (AnsweredBatches state = AnsweredBatches.open(disk, dir.resolve("state"), "test")) {
+            Resend resend = new Resend(Optional.of(state), new HeardLines(lines, lines));
+            ArchiveSelection all = ArchiveSelection.ALL;
+            Map<Destination, Target> endpoints = Map.of(ENDPOINT, to);
+            return switch (kind) {
+                case WAL -> resend.run(WalReplay.toStorage(disk, new WalVerifier(disk, dir), endpoints)).complete();
+                case ARCHIVE ->
+                    resend.run(new ArchiveRestore(new ArchiveReader(disk, dir), all, (_, _) -> true, to)).complete();
+                case ARCHIVE_IN_BUCKET ->
+                    resend.run(new BucketRestore(new BucketReader(store, bucket()), all, _ -> (_, _) -> true, to))
+                            .complete();
+                case WAL_COPY ->
+                    resend.run(new LostCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
+                case LETTERS -> {
+                    try (Resender connection = to.connector().connect()) {
+                        List<String> refused = LetterResend.of(connection, letters, letters.all()).refused();
+                        lines.addAll(refused);
+                        yield refused.isEmpty();
+                    }
+                }
+            };
+        } catch (IOException | InterruptedException e) {
+            assertThat(e.getMessage()).containsAnyOf("going away", "interrupted");
+            return false;
+        }
+    }
+
+    // --- the wires
+
+    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, Reply> judge) throws IOException {
+        Function<List<String>, Reply> backend = rows -> {
+            Reply reply = judge.apply(rows);
+            taken.addAll(reply instanceof Reply.Taken ? rows : List.of());
+            return reply;
+        };
+        if (wire == Wire.OTLP) {
+            return isCompleteAfterRun(kind, new Target(Selection.ALL, () -> new OtlpResender(
+                    OtlpEndpoint.at(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE,
+                    clocks, new Random(1))));
+        }
+        try (FakeStorage storage = new FakeStorage(0)) {
+            storage.react((id, answers) -> {
+                switch (backend.apply(storage.received().getLast().texts())) {
+                    case Reply.Taken _ -> answers.answer(id);
+                    case Reply.Invalid(String why) ->
+                        throw CallStatus.INVALID_ARGUMENT.withDescription(why).toRuntimeException();
+                    default -> throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
+                }
+            });
+            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
+            return isCompleteAfterRun(kind, Target.storage(config, new SystemClocks()));
+        }
+    }
+
+    /// Answers at once. A failure also interrupts the sender.
+    private record Client(Function<List<String>, Reply> backend) implements OtlpClient {
+        @Override
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+            Reply reply = backend.apply(
+                    ROW.matcher(ISO_8859_1.decode(request)).results().map(MatchResult::group).toList());
+            if (reply instanceof Reply.Failed) {
+                Thread.currentThread().interrupt();
+            }
+            onReply.accept(reply);
+        }
+
+        @Override
+        public void close() {}
+    }
+}
