@@ -9,7 +9,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.BatchDestinations;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -195,7 +195,7 @@ final class WayToStorage {
 
     private void checkLetter(BatchLetter letter) {
         try {
-            ByteBuffer kept = Redrive.messages(letters.orElseThrow().rows(letter));
+            ByteBuffer kept = LetterStream.messages(letters.orElseThrow().rows(letter));
             if (!kept.equals(received(letter.batch()).sealed())) {
                 violations.add(new Violation(Invariant.I2_INTEGRITY, "the letter is not what was refused: " + letter));
             }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.otlp.wire.ByteSink;
@@ -66,7 +66,7 @@ public final class LetterPrinter {
             throw new IOException("another batch is being shown; try again when that has finished");
         }
         try {
-            reader.read(new RowOpener(MAX_OPENED_BYTES).open(letter.signal(), Redrive.messages(letters.rows(letter))));
+            reader.read(new RowOpener(MAX_OPENED_BYTES).open(letter.signal(), LetterStream.messages(letters.rows(letter))));
         } catch (MalformedBatchException | MalformedRequestException e) {
             throw new IOException("batch " + letter.batch() + " cannot be opened: " + e.getMessage(), e);
         } finally {

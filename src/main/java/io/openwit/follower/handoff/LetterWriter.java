@@ -54,7 +54,7 @@ public final class LetterWriter {
     ///
     /// @param rows dictionaries and a record batch; copied before this returns
     public void write(BatchLetter letter, ByteBuffer rows, Listener listener) {
-        ByteBuffer stream = Redrive.stream(letter.signal(), rows);
+        ByteBuffer stream = LetterStream.of(letter.signal(), rows);
         writing++;
         executor.execute(() -> {
             String whyNot = "as its letter could not be written";

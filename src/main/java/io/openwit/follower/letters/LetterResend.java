@@ -7,7 +7,7 @@ import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.KeptBatch;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.select.Selection;
@@ -81,7 +81,7 @@ public final class LetterResend implements Resend.Listener {
         if (letter.stage().equals(BatchLetter.READ)) {
             throw new MalformedBatchException(letter.reason());
         }
-        return Redrive.messages(letters.rows(letter));
+        return LetterStream.messages(letters.rows(letter));
     }
 
     @Override
@@ -122,7 +122,7 @@ public final class LetterResend implements Resend.Listener {
         try {
             KeptBatch rest = batch.without(taken);
             letters.shrink(
-                    requireNonNull(sent.get(batch.id())), rest.rows(), Redrive.stream(rest.signal(), rest.sealed()));
+                    requireNonNull(sent.get(batch.id())), rest.rows(), LetterStream.of(rest.signal(), rest.sealed()));
         } catch (IOException e) {
             throw new IOException("the letter of batch " + batch.id() + " may still hold " + taken.cardinality()
                     + " rows that were taken, and another redrive would repeat them: " + e.getMessage(), e);

@@ -2,7 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.Target;
@@ -16,7 +16,7 @@ import java.util.Optional;
 public record CopyTarget(Target way, Optional<AnsweredBatches> answered, RefusedRows refusals) {
     static CopyTarget of(Selection selection, Target.Connector connector, BatchLetters letters) {
         return new CopyTarget(new Target(selection, connector), Optional.empty(), (letter, sealed) -> {
-            if (!letters.keep(letter, Redrive.stream(letter.signal(), sealed))) {
+            if (!letters.keep(letter, LetterStream.of(letter.signal(), sealed))) {
                 throw new IOException(letter.reason() + "; the dead letters are full: see deadletter.max_bytes");
             }
         });

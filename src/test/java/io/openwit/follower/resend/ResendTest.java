@@ -37,7 +37,7 @@ import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.Redrive;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -220,7 +220,7 @@ class ResendTest {
             BatchLetter letter = new BatchLetter(
                     frame.id(), frame.origin(), TenantId.DEFAULT, Signal.LOGS, frame.header().rows(), Instant.EPOCH,
                     BatchLetter.TRANSFER, "earlier", "refused", 0, 0);
-            letters.keep(letter, Redrive.stream(Signal.LOGS, frame.rows()));
+            letters.keep(letter, LetterStream.of(Signal.LOGS, frame.rows()));
         }
     }
 

@@ -15,8 +15,8 @@ import io.openwit.follower.handoff.Backlog;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffWire;
+import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Redrive;
 import io.openwit.follower.handoff.Skipping;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -169,7 +169,7 @@ final class SteppedOutput implements AutoCloseable {
                 BitSet all = new BitSet();
                 all.set(0, letter.rows());
                 writer.begin();
-                writer.append(writer.open(letter.signal(), Redrive.messages(letters.rows(letter))), all, 1 << 27);
+                writer.append(writer.open(letter.signal(), LetterStream.messages(letters.rows(letter))), all, 1 << 27);
                 rows.addAll(rowsOf(writer.request()));
             }
         }

@@ -8,11 +8,11 @@ import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
 
 /// Converts between a sealed batch and the Arrow stream in a dead letter.
-public final class Redrive {
-    private Redrive() {}
+public final class LetterStream {
+    private LetterStream() {}
 
     /// A copy of the dictionaries and the record batch, between the schema and the end mark.
-    public static ByteBuffer stream(Signal signal, ByteBuffer sealed) {
+    public static ByteBuffer of(Signal signal, ByteBuffer sealed) {
         byte[] schema = Schemas.schemaMessage(signal);
         byte[] end = Schemas.endMark();
         ByteBuffer stream = ByteBuffer.allocate(schema.length + sealed.remaining() + end.length);
