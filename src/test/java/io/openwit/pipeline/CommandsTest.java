@@ -57,10 +57,10 @@ class CommandsTest {
             assertThat(query(storage, stranger, count)).containsExactly("n", "0");
             assertThat(Ended.openwit(directory, "query", "--url", storage, count).code()).isEqualTo(1);
 
-            Ended ordered = Ended.openwit(
-                    directory, "query", "--url", storage, "--token", client, "select max(severity::varchar) from logs");
-            assertThat(ordered.code()).as(ordered.errors()).isZero();
-            assertThat(ordered.errors()).contains("warning: all values of").contains("ordered as texts");
+            Ended mixed = Ended.openwit(
+                    directory, "query", "--url", storage, "--token", client, "select body from logs except select 200");
+            assertThat(mixed.code()).as(mixed.errors()).isZero();
+            assertThat(mixed.errors()).contains("warning: `intersect` or `except`").contains("as texts");
 
             String id =
                     query(storage, client, "select min(batch_id) as id from logs where service_name = 'shop'").get(1);

@@ -34,12 +34,12 @@ class OneOfSeveralStorageNodesTest {
                 await().atMost(LIMIT).until(() -> warning(s1).isPresent());
             }
             Ended query = Ended.openwit(
-                    directory, "query", "select max(n) as most from (values ('9'), ('10')) t(n)", "--format", "csv",
+                    directory, "query", "select '9' as most except select 10", "--format", "csv",
                     "--url", s1.url("admin", "").toString());
             assertThat(query.code()).isZero();
             assertThat(query.out().lines()).containsExactly("most", "9");
             assertThat(query.errorLines()).singleElement().asString()
-                    .contains("only the rows of the storage node s1", other, "ordered as texts")
+                    .contains("only the rows of the storage node s1", other, "compares a text")
                     .doesNotContain(s1.door("flight"));
 
             settings.put("handoff.flight.endpoints", "[" + s1.door("flight") + "]");

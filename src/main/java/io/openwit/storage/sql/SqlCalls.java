@@ -215,8 +215,7 @@ final class SqlCalls {
             case "make_timestamp", "make_timestamp_ms", "make_timestamp_ns" ->
                 arguments.size() == 1 ? Plain.UTC : Plain.WRITTEN_TIME;
             case "timezone" -> arguments.size() == 2 ? atTimeZone(call, arguments) : Plain.NUMBER;
-            // The digits of a formatted time have a fixed width, so their order as texts is right and needs no
-            // warning. With a decimal point, the text needs its type, or the engine would round it.
+            // With a decimal point, the text needs its type, or the engine would round it.
             case "strftime" ->
                 arguments.stream().anyMatch(format -> literal(format).contains(".")) ? Plain.TEXT : Plain.UNKNOWN;
             case "age" -> Plain.INTERVAL;

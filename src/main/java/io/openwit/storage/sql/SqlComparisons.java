@@ -119,7 +119,7 @@ final class SqlComparisons {
     }
 
     /// Whether the comparison asks which value is greater.
-    static boolean isOrder(String comparison) {
+    private static boolean isOrder(String comparison) {
         return comparison.contains("THAN") || comparison.contains("BETWEEN");
     }
 

@@ -3,7 +3,6 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
 
 import io.openwit.storage.sql.SqlTree.Node;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
@@ -14,9 +13,6 @@ final class SqlEdits {
     private static final int MAX_COPIED_CHARS = 1 << 20;
 
     private static final String TEXT = "STRING";
-
-    /// A shallow copy of each changed node, made before its first change.
-    private final IdentityHashMap<Node, Node> originals = new IdentityHashMap<>();
 
     private int count;
     private long copiedChars;
@@ -33,7 +29,6 @@ final class SqlEdits {
             replace(node.nodes("children").getFirst(), change);
             return;
         }
-        originals.putIfAbsent(node, new Node(node));
         String alias = node.text("alias");
         Node old = new Node(node);
         old.put("alias", "");
@@ -46,14 +41,8 @@ final class SqlEdits {
 
     /// Replaces one member of a node.
     void put(Node node, String name, Object value) {
-        originals.putIfAbsent(node, new Node(node));
         node.put(name, value);
         count++;
-    }
-
-    /// A copy of the expression as the user wrote it.
-    Node original(Node expression) {
-        return SqlTree.copy(expression, node -> originals.getOrDefault(node, node));
     }
 
     /// Makes an expression the argument of a function.

@@ -10,7 +10,6 @@ import io.openwit.storage.sql.SqlType.ListOf;
 import io.openwit.storage.sql.SqlType.Member;
 import io.openwit.storage.sql.SqlType.Plain;
 import io.openwit.storage.sql.SqlType.Row;
-import io.openwit.storage.sql.TextOrders.Stage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,26 +44,24 @@ final class SqlExpressions {
     private final SqlEdits edits;
     private final SqlComparisons comparisons;
     private final SqlCalls calls;
-    private final TextOrders orders;
     private final Subqueries subqueries;
 
-    SqlExpressions(SqlEdits edits, SqlComparisons comparisons, TextOrders orders, Subqueries subqueries) {
+    SqlExpressions(SqlEdits edits, SqlComparisons comparisons, Subqueries subqueries) {
         this.edits = edits;
         this.comparisons = comparisons;
         this.calls = new SqlCalls(edits, comparisons);
-        this.orders = orders;
         this.subqueries = subqueries;
     }
 
     /// Rewrites all expressions in a part of the syntax tree.
-    void visit(@Nullable Object value, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
+    void visit(@Nullable Object value, SqlScope scope) throws SQLException, QueryFailedException {
         switch (value) {
-            case Node node when node.containsKey("class") -> expression(node, scope, stage);
+            case Node node when node.containsKey("class") -> expression(node, scope);
             case Node node when SqlTree.isQuery(node) -> subqueries.rewrite(node, scope);
-            case Node node -> visit(new ArrayList<>(node.values()), scope, stage);
+            case Node node -> visit(new ArrayList<>(node.values()), scope);
             case List<?> list -> {
                 for (Object item : list) {
-                    visit(item, scope, stage);
+                    visit(item, scope);
                 }
             }
             case null, default -> {
@@ -73,7 +70,7 @@ final class SqlExpressions {
     }
 
     /// Rewrites one expression, and returns its type.
-    SqlType expression(Node node, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
+    SqlType expression(Node node, SqlScope scope) throws SQLException, QueryFailedException {
         boolean isTry = node.text("type").equals("OPERATOR_TRY") || Boolean.TRUE.equals(node.get("try_cast"));
         if (isTry) {
             comparisons.enterTry();
@@ -81,11 +78,11 @@ final class SqlExpressions {
         SqlType type =
                 switch (node.text("class")) {
                     case "COLUMN_REF" -> column(node, scope);
-                    case "FUNCTION", "WINDOW" -> function(node, scope, stage);
-                    case "SUBQUERY" -> subquery(node, scope, stage);
+                    case "FUNCTION", "WINDOW" -> function(node, scope);
+                    case "SUBQUERY" -> subquery(node, scope);
                     default -> {
-                        visit(new ArrayList<>(node.values()), scope, stage);
-                        yield fromParts(node, scope, stage);
+                        visit(new ArrayList<>(node.values()), scope);
+                        yield fromParts(node, scope);
                     }
                 };
         if (isTry) {
@@ -111,10 +108,8 @@ final class SqlExpressions {
         return KEYWORDS.getOrDefault(name, Plain.UNKNOWN);
     }
 
-    private SqlType function(Node node, SqlScope scope, Stage outside) throws SQLException, QueryFailedException {
+    private SqlType function(Node node, SqlScope scope) throws SQLException, QueryFailedException {
         String name = folded(node.text("function_name"));
-        boolean aggregates = node.text("class").equals("FUNCTION") && SqlFunctions.isAggregate(name);
-        Stage stage = aggregates ? Stage.ROWS : outside;
         List<Node> arguments = arguments(node);
         if (LIST_AGGREGATES.contains(name) && arguments.size() > 1) {
             // `list_aggregate(x, 'max')` is `list_max(x)`.
@@ -122,20 +117,19 @@ final class SqlExpressions {
         }
         for (Node argument : arguments) {
             if (argument.text("syntax_type").equals("LAMBDA_KEYWORD")) {
-                lambda(argument, arguments.getFirst(), scope, stage);
+                lambda(argument, arguments.getFirst(), scope);
             } else {
-                expression(argument, scope, stage);
+                expression(argument, scope);
             }
         }
-        visit(new ArrayList<>(node.with("arguments", null).values()), scope, stage);
-        orders.noteCall(node, name, scope, stage);
+        visit(new ArrayList<>(node.with("arguments", null).values()), scope);
         return calls.rewrite(node, name, arguments);
     }
 
     /// Rewrites the body of a lambda, and records its type as that of the lambda.
     ///
     /// @param list the first argument of the call, whose elements the first parameter takes
-    private void lambda(Node lambda, Node list, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
+    private void lambda(Node lambda, Node list, SqlScope scope) throws SQLException, QueryFailedException {
         SqlType element = comparisons.typeOf(list).item();
         Node left = lambda.node("lhs");
         List<Member> parameters = new ArrayList<>();
@@ -143,29 +137,26 @@ final class SqlExpressions {
             String name = String.join(".", parameter.texts("column_names"));
             parameters.add(new Member(name, parameters.isEmpty() ? element : Plain.UNKNOWN));
         }
-        SqlScope inside = scope.open(new SqlScope.Lambda(lambda, list, new Row(parameters, true)));
-        comparisons.typed(lambda, expression(lambda.node("expr"), inside, stage));
+        SqlScope inside = scope.open(new SqlScope.Lambda(new Row(parameters, true)));
+        comparisons.typed(lambda, expression(lambda.node("expr"), inside));
     }
 
-    private SqlType subquery(Node node, SqlScope scope, Stage stage) throws SQLException, QueryFailedException {
-        visit(node.get("child"), scope, stage);
+    private SqlType subquery(Node node, SqlScope scope) throws SQLException, QueryFailedException {
+        visit(node.get("child"), scope);
         Row columns = subqueries.rewrite(node.node("subquery").node("node"), scope);
         if (node.text("subquery_type").equals("ANY")) {
-            if (SqlComparisons.isOrder(node.text("comparison_type")) && columns.at(0) == Plain.TEXT) {
-                orders.note(List.of(node.node("child")), scope, stage);
-            }
             comparisons.compareWithQuery(node, columns);
         }
         return node.text("subquery_type").equals("SCALAR") ? columns.at(0) : Plain.UNKNOWN;
     }
 
     /// For an expression whose parts have been rewritten.
-    private SqlType fromParts(Node node, SqlScope scope, Stage stage) throws QueryFailedException {
+    private SqlType fromParts(Node node, SqlScope scope) throws QueryFailedException {
         List<Node> children = node.nodes("children");
         return switch (node.text("class")) {
             case "CONSTANT" ->
                 SqlEdits.isText(node) ? Plain.TEXT : SqlEdits.isNumber(node) ? Plain.NUMBER : Plain.UNKNOWN;
-            case "POSITIONAL_REFERENCE" -> scope.columns("").at(TextOrders.position(node.digits("index")));
+            case "POSITIONAL_REFERENCE" -> scope.columns("").at(position(node.digits("index")));
             case "STAR" ->
                 SqlColumns.isColumnsCall(node)
                         ? SqlColumns.sharedType(SqlColumns.ofStar(node, scope, comparisons::typeOf))
@@ -174,9 +165,8 @@ final class SqlExpressions {
             // The parser takes the operator `->` for a lambda.
             case "LAMBDA" -> Plain.JSON;
             case "CAST" -> cast(node);
-            case "COMPARISON" -> compare(node, List.of(node.node("left"), node.node("right")), scope, stage);
-            case "BETWEEN" ->
-                compare(node, List.of(node.node("input"), node.node("lower"), node.node("upper")), scope, stage);
+            case "COMPARISON" -> compare(node, List.of(node.node("left"), node.node("right")));
+            case "BETWEEN" -> compare(node, List.of(node.node("input"), node.node("lower"), node.node("upper")));
             case "CASE" -> {
                 List<Node> results = new ArrayList<>(List.of(node.node("else_expr")));
                 node.nodes("case_checks").forEach(check -> results.add(check.node("then_expr")));
@@ -187,10 +177,12 @@ final class SqlExpressions {
         };
     }
 
-    private SqlType compare(Node node, List<Node> operands, SqlScope scope, Stage stage) throws QueryFailedException {
-        if (SqlComparisons.isOrder(node.text("type"))) {
-            orders.note(operands, scope, stage);
-        }
+    /// The position from 0 for one that SQL counts from 1; negative if the digits are no position.
+    private static int position(String digits) {
+        return digits.matches("\\d{1,9}") ? Integer.parseInt(digits) - 1 : -1;
+    }
+
+    private SqlType compare(Node node, List<Node> operands) throws QueryFailedException {
         comparisons.compare(node.text("type"), operands);
         comparisons.compareByEngineType(node);
         return Plain.UNKNOWN;

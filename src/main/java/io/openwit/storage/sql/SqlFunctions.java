@@ -30,7 +30,6 @@ final class SqlFunctions {
     private static final Set<String> WITH_SPACES = Set.of("is distinct from", "is not distinct from");
 
     private static final Set<String> ALLOWED = names("functions.txt");
-    private static final Set<String> AGGREGATES = names("aggregates.txt");
     private static final Set<String> RETURN_NUMBERS = names("return-numbers.txt");
     private static final Set<String> RETURN_TEXTS = names("return-texts.txt");
 
@@ -54,10 +53,6 @@ final class SqlFunctions {
 
     static boolean allows(String name) {
         return ALLOWED.contains(name) || WITH_SPACES.contains(name) || OWN.contains(name);
-    }
-
-    static boolean isAggregate(String name) {
-        return AGGREGATES.contains(name);
     }
 
     static boolean returnsNumber(String name) {

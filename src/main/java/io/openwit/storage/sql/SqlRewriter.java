@@ -13,7 +13,6 @@ import io.openwit.storage.sql.SqlType.Local;
 import io.openwit.storage.sql.SqlType.Member;
 import io.openwit.storage.sql.SqlType.Plain;
 import io.openwit.storage.sql.SqlType.Row;
-import io.openwit.storage.sql.TextOrders.Stage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +23,7 @@ import java.util.stream.Collectors;
 /// Rewrites a query so that times, ids and attributes can be compared as people write it.
 ///
 /// This class follows the types of columns through tables, subqueries and aliases. [SqlColumns] finds those of `*` and
-/// of pivots, and [SqlExpressions] and [SqlCalls] those of expressions. [SqlComparisons] converts texts, and
-/// [TextOrders] notes where texts are ordered.
+/// of pivots, and [SqlExpressions] and [SqlCalls] those of expressions. [SqlComparisons] converts texts.
 ///
 /// Design note: macros with the names of the engine's functions can replace `now()`, but neither casts nor operators.
 /// `at time zone` needs a macro that distinguishes the types of its arguments. The engine's work for such a macro
@@ -42,8 +40,7 @@ final class SqlRewriter {
     private final Names names;
     private final SqlEdits edits = new SqlEdits();
     private final SqlComparisons comparisons = new SqlComparisons(edits);
-    private final TextOrders orders = new TextOrders(edits, comparisons::typeOf);
-    private final SqlExpressions expressions = new SqlExpressions(edits, comparisons, orders, this::query);
+    private final SqlExpressions expressions = new SqlExpressions(edits, comparisons, this::query);
 
     SqlRewriter(Names names) {
         this.names = names;
@@ -74,11 +71,6 @@ final class SqlRewriter {
     /// A warning about a comparison that cannot be rewritten, and whose result can therefore be wrong.
     Optional<String> warning() {
         return comparisons.warning();
-    }
-
-    /// The places at which the rewritten query orders texts.
-    TextOrders orders() {
-        return orders;
     }
 
     /// @return the columns of the result
@@ -138,9 +130,7 @@ final class SqlRewriter {
         for (int i = 0; i < parts.size(); i++) {
             readIds(query, i, parts.get(i), result);
         }
-        Node rows = SqlEdits.select(List.of(), SqlEdits.table(TextOrders.unordered(query), List.of()));
-        SqlScope ofResult = scope.open(new SqlScope.Select(rows, List.of(new Table("", result))));
-        modifiers(query, result, ofResult);
+        expressions.visit(query.get("modifiers"), scope.reading(List.of(new Table("", result))));
         return result;
     }
 
@@ -185,7 +175,7 @@ final class SqlRewriter {
     }
 
     private Row select(Node query, SqlScope outer) throws SQLException, QueryFailedException {
-        SqlScope scope = outer.open(new SqlScope.Select(query, tables(query.node("from_table"), query, outer)));
+        SqlScope scope = outer.reading(tables(query.node("from_table"), outer));
         List<Member> columns = new ArrayList<>();
         boolean inOrder = true;
         for (Node item : query.nodes("select_list")) {
@@ -194,26 +184,19 @@ final class SqlRewriter {
             inOrder &= ofItem.inOrder();
             SqlColumns.checkWidth(new Row(columns, inOrder));
         }
-        expressions.visit(query.get("where_clause"), scope, Stage.ROWS);
-        expressions.visit(query.get("group_expressions"), scope, Stage.ROWS);
-        expressions.visit(query.get("having"), scope, Stage.GROUPS);
-        expressions.visit(query.get("qualify"), scope, Stage.GROUPS);
-        Row result = new Row(columns, inOrder);
-        modifiers(query, result, scope);
-        return result;
-    }
-
-    /// Rewrites `distinct on`, `order by` and `limit`.
-    private void modifiers(Node query, Row result, SqlScope scope) throws SQLException, QueryFailedException {
-        expressions.visit(query.get("modifiers"), scope, Stage.GROUPS);
-        orders.noteOrderBy(query, result, scope);
+        expressions.visit(query.get("where_clause"), scope);
+        expressions.visit(query.get("group_expressions"), scope);
+        expressions.visit(query.get("having"), scope);
+        expressions.visit(query.get("qualify"), scope);
+        expressions.visit(query.get("modifiers"), scope);
+        return new Row(columns, inOrder);
     }
 
     /// Rewrites one expression of a `select`. Its column keeps the name that it would have had without the rewriter.
     private Row item(Node item, SqlScope scope) throws SQLException, QueryFailedException {
         Node original = SqlTree.copy(item);
         int before = edits.count();
-        SqlType type = expressions.expression(item, scope, Stage.GROUPS);
+        SqlType type = expressions.expression(item, scope);
         if (SqlEdits.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
             return new Row(struct.members(), false);
         }
@@ -242,7 +225,7 @@ final class SqlRewriter {
     }
 
     private Row star(Node star, Node query, SqlScope scope) throws SQLException, QueryFailedException {
-        expressions.visit(star.get("replace_list"), scope, Stage.GROUPS);
+        expressions.visit(star.get("replace_list"), scope);
         Row columns = SqlColumns.ofStar(star, scope, comparisons::typeOf);
         boolean isMerged = star.text("relation_name").isEmpty() && merges(query.node("from_table"));
         return new Row(columns.members(), columns.inOrder() && !isMerged);
@@ -259,22 +242,17 @@ final class SqlRewriter {
     }
 
     /// Rewrites a part of `from`, and returns its tables.
-    ///
-    /// @param query the `select` that reads the tables
-    private List<Table> tables(Node from, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+    private List<Table> tables(Node from, SqlScope scope) throws SQLException, QueryFailedException {
         if (from.text("type").equals("JOIN")) {
-            List<Table> tables = new ArrayList<>(tables(from.node("left"), query, scope));
-            List<Table> right = tables(from.node("right"), query, reading(from.node("left"), tables, scope));
+            List<Table> tables = new ArrayList<>(tables(from.node("left"), scope));
+            List<Table> right = tables(from.node("right"), scope.reading(tables));
             checkJoinByName(from, tables, right);
             tables.addAll(right);
-            // The conditions of the query may refer to tables that a later join adds.
-            boolean isLast = query.node("from_table").equals(from);
-            Node rows = isLast ? query : SqlEdits.select(List.of(), from);
-            expressions.visit(from.get("condition"), scope.open(new SqlScope.Select(rows, tables)), Stage.ROWS);
+            expressions.visit(from.get("condition"), scope.reading(tables));
             return tables;
         }
         String name = from.text("alias").isEmpty() ? from.text("table_name") : from.text("alias");
-        return List.of(new Table(name, columns(from, query, scope).renamed(from.texts("column_name_alias"))));
+        return List.of(new Table(name, columns(from, scope).renamed(from.texts("column_name_alias"))));
     }
 
     /// Warns if `using` or `natural` joins a text to another type. Such a join has no condition to rewrite.
@@ -300,32 +278,20 @@ final class SqlRewriter {
         return type == Plain.TEXT || type instanceof IdText;
     }
 
-    /// The scope of expressions inside `from`, which can refer to some of its tables.
-    private static SqlScope reading(Node from, List<Table> tables, SqlScope outer) {
-        return outer.open(new SqlScope.Select(SqlEdits.select(List.of(), from), List.copyOf(tables)));
-    }
-
-    private Row columns(Node table, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row columns(Node table, SqlScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
             case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name")).orElseGet(() -> view(table));
             case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
             case "TABLE_FUNCTION" -> tableFunction(table, scope);
             case "EXPRESSION_LIST" -> values(table, scope);
             case "PIVOT" -> {
-                SqlScope inside = reading(table.node("source"), tables(table.node("source"), query, scope), scope);
-                expressions.visit(table.with("source", null), inside, Stage.ROWS);
+                SqlScope inside = scope.reading(tables(table.node("source"), scope));
+                expressions.visit(table.with("source", null), inside);
                 readPivotIds(table);
                 yield SqlColumns.ofPivot(table, inside, comparisons::typeOf);
             }
             case "SHOW_REF" -> {
-                int before = orders.count();
-                Row columns = query(table.node("query"), scope);
-                if (table.text("show_type").equals("SUMMARY")) {
-                    orders.noteSummary(table.node("query"), columns, scope);
-                } else {
-                    // `describe` does not run its query.
-                    orders.keepFirst(before);
-                }
+                query(table.node("query"), scope);
                 yield Row.UNKNOWN;
             }
             default -> Row.UNKNOWN;
@@ -349,7 +315,7 @@ final class SqlRewriter {
 
     private Row tableFunction(Node table, SqlScope scope) throws SQLException, QueryFailedException {
         Node function = table.node("function");
-        SqlType result = expressions.expression(function, scope, Stage.ROWS);
+        SqlType result = expressions.expression(function, scope);
         SqlType type = SqlEdits.isCall(function, "unnest") ? result : result.item();
         List<Member> columns = new ArrayList<>(List.of(new Member(function.text("function_name"), type)));
         if (table.text("with_ordinality").equals("WITH_ORDINALITY")) {
@@ -373,7 +339,7 @@ final class SqlRewriter {
     }
 
     private Row values(Node table, SqlScope scope) throws SQLException, QueryFailedException {
-        expressions.visit(table.get("values"), scope, Stage.ROWS);
+        expressions.visit(table.get("values"), scope);
         List<List<Node>> byColumn = new ArrayList<>();
         for (Object row : table.get("values") instanceof List<?> rows ? rows : List.of()) {
             List<Node> values = Node.of("row", row).nodes("row");

@@ -19,20 +19,14 @@ final class SqlScope {
     /// What has opened a scope.
     sealed interface Origin {}
 
-    /// The statement itself, which defines no names.
-    record Statement() implements Origin {}
-
     /// A common table expression.
     ///
     /// @param entry its name and query, as in the syntax tree
     record With(Node entry, Row columns) implements Origin {}
 
-    /// @param query has the members of a `select` in the syntax tree
-    record Select(Node query, List<Table> tables) implements Origin {}
+    private record Select(List<Table> tables) implements Origin {}
 
-    /// @param node the lambda in the syntax tree
-    /// @param list the first argument of the call that has the lambda
-    record Lambda(Node node, Node list, Row parameters) implements Origin {}
+    record Lambda(Row parameters) implements Origin {}
 
     /// A table in `from`.
     record Table(String name, Row columns) {}
@@ -40,10 +34,9 @@ final class SqlScope {
     private final @Nullable SqlScope outer;
     private final Origin origin;
     private final Map<String, SqlType> aliases = new HashMap<>();
-    private boolean correlated;
 
     SqlScope() {
-        this(null, new Statement());
+        this(null, new Select(List.of()));
     }
 
     private SqlScope(@Nullable SqlScope outer, Origin origin) {
@@ -55,22 +48,18 @@ final class SqlScope {
         return new SqlScope(this, inner);
     }
 
-    Origin origin() {
-        return origin;
+    /// The scope of expressions that can refer to these tables.
+    SqlScope reading(List<Table> tables) {
+        return open(new Select(List.copyOf(tables)));
     }
 
     /// This scope and those around it, from the inside out.
-    List<SqlScope> outwards() {
+    private List<SqlScope> outwards() {
         List<SqlScope> scopes = new ArrayList<>();
         for (SqlScope scope = this; scope != null; scope = scope.outer) {
             scopes.add(scope);
         }
         return scopes;
-    }
-
-    /// Whether a scope inside this one refers to its names.
-    boolean isCorrelated() {
-        return correlated;
     }
 
     /// Adds the name of a column in the result. A column of a table with the same name goes first.
@@ -107,7 +96,6 @@ final class SqlScope {
         for (SqlScope scope : outwards()) {
             Optional<SqlType> type = scope.findHere(path);
             if (type.isPresent()) {
-                scope.correlated |= !scope.equals(this);
                 return type;
             }
         }

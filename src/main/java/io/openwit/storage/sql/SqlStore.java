@@ -180,15 +180,14 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                         ? lake.get().take(statement, needed, visible, deadline)
                         : Snapshot.take(store, copies, needed, visible, deadline)) {
                     try {
-                        List<String> views = needed.entrySet().stream()
-                                .map(view -> snapshot.viewStatement(current, view.getKey(), view.getValue()))
-                                .toList();
-                        createViews(connection, views);
+                        for (Map.Entry<Signal, NeededTimes> view : needed.entrySet()) {
+                            Engine.execute(connection, snapshot.viewStatement(current, view.getKey(), view.getValue()));
+                        }
                         if (hasFailed) {
                             long nanosLeft = deadline - clocks.monotonicNanos();
                             throw StreamedResult.causeOfFailure(connection, statement, nanosLeft);
                         }
-                        answer(current, connection, views, statement, snapshot, deadline, sink);
+                        answer(connection, statement, snapshot, deadline, sink);
                     } catch (SQLException e) {
                         replaceIfLost(current, e);
                         findDamage(snapshot, e);
@@ -245,21 +244,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
-    private static void createViews(DuckDBConnection connection, List<String> views) throws SQLException {
-        for (String view : views) {
-            Engine.execute(connection, view);
-        }
-    }
-
-    /// @param views the statements that have created the views of the connection
     private void answer(
-            Engine current,
-            DuckDBConnection connection,
-            List<String> views,
-            SqlStatement query,
-            QuerySources snapshot,
-            long deadline,
-            RowSink sink)
+            DuckDBConnection connection, SqlStatement query, QuerySources snapshot, long deadline, RowSink sink)
             throws SQLException, IOException, QueryFailedException {
         try (Statement statement = connection.createStatement()) {
             long nanosLeft = deadline - clocks.monotonicNanos();
@@ -267,13 +253,6 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 List<String> warnings = new ArrayList<>();
                 snapshot.warning().ifPresent(warnings::add);
                 query.comparisonWarning().ifPresent(warnings::add);
-                if (query.ordersTexts()) {
-                    // The checks have a connection of their own, because they would end the streamed result.
-                    try (DuckDBConnection second = current.connect()) {
-                        createViews(second, views);
-                        query.warning(second, () -> deadline - clocks.monotonicNanos()).ifPresent(warnings::add);
-                    }
-                }
                 if (!warnings.isEmpty()) {
                     sink.warning(String.join("; and ", warnings));
                 }

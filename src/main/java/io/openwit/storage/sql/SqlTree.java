@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the syntax tree of a statement, in the JSON of the engine's `json_serialize_sql` and
@@ -170,23 +169,18 @@ final class SqlTree {
 
     /// A copy that shares no node with the original.
     static Node copy(Node tree) {
-        return copy(tree, UnaryOperator.identity());
-    }
-
-    /// @param source returns for each node of the tree the node that is copied in its place
-    static Node copy(Node tree, UnaryOperator<Node> source) {
         Node copy = new Node();
-        source.apply(tree).forEach((name, value) -> copy.put(name, copyOf(value, source)));
+        tree.forEach((name, value) -> copy.put(name, copyOf(value)));
         return copy;
     }
 
-    private static @Nullable Object copyOf(@Nullable Object value, UnaryOperator<Node> source) {
+    private static @Nullable Object copyOf(@Nullable Object value) {
         return switch (value) {
-            case Node node -> copy(node, source);
+            case Node node -> copy(node);
             case List<?> list -> {
                 List<@Nullable Object> items = new ArrayList<>(list.size());
                 for (Object item : list) {
-                    items.add(copyOf(item, source));
+                    items.add(copyOf(item));
                 }
                 yield items;
             }

@@ -5,7 +5,7 @@
 /// 2. [SqlStatement] prepares a statement. [SqlText], [SqlGuard] and [SqlCopies] refuse it if it is forbidden or too
 ///    large. [SqlTree] and [SqlEdits] read and change its syntax tree.
 /// 3. [SqlRewriter] converts texts where they meet numbers, times or ids, with [SqlExpressions], [SqlCalls] and
-///    [SqlComparisons]. [TextOrders] notes where texts are ordered.
+///    [SqlComparisons].
 /// 4. [TimeFilters] finds the [NeededTimes]. [Snapshot] holds the files for those times, among them the [LandedCopies]
 ///    of rows that are not yet converted. [ParquetRows] writes the views over these files.
 /// 5. [ResultRows] passes the result to a [RowSink]: [QueryTable], [QueryJson] or [QueryCsv].

@@ -134,7 +134,7 @@ class DamagedAnswersTest {
             put(storage, "acme", 1, 2);
             List<String> warnings = new ArrayList<>();
 
-            storage.node.sql().query("select max(attributes['code']) from logs", Visible.ALL, new RowSink() {
+            storage.node.sql().query("select body from logs except select 200", Visible.ALL, new RowSink() {
                 @Override
                 public void warning(String text) {
                     warnings.add(text);
@@ -147,7 +147,7 @@ class DamagedAnswersTest {
                 public void row(List<Object> values) {}
             });
 
-            assertThat(warnings).singleElement().asString().contains(Snapshot.SET_ASIDE, "ordered as texts");
+            assertThat(warnings).singleElement().asString().contains(Snapshot.SET_ASIDE, SqlRewriter.MIXED_SETS);
         }
     }
 

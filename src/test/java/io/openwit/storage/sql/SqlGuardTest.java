@@ -365,19 +365,6 @@ class SqlGuardTest {
     }
 
     @Test
-    void everyAggregateOfTheEngineIsKnownAsOne() throws Exception {
-        try (Connection engine = DriverManager.getConnection("jdbc:duckdb:");
-                ResultSet names = engine.createStatement()
-                        .executeQuery(
-                                "select function_name from duckdb_functions() where function_type = 'aggregate'")) {
-            while (names.next()) {
-                String name = names.getString(1);
-                assertThat(SqlFunctions.isAggregate(name)).as(name).isEqualTo(SqlFunctions.allows(name));
-            }
-        }
-    }
-
-    @Test
     void everyColumnOfEverySignalCanBeRead() throws QueryFailedException {
         assertThat(storage.json("select * from traces")).isEqualTo("[]\n");
         assertThat(storage.json("select * from metrics")).isEqualTo("[]\n");

@@ -1,0 +1,101 @@
+package io.openwit.storage.sql;
+
+import static io.openwit.wire.otlp.OtlpRequests.entry;
+import static io.openwit.wire.otlp.OtlpRequests.text;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.storage.RunningStorage;
+import io.openwit.storage.StoredIncident;
+import io.openwit.wire.columnar.Column;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests the warnings about comparisons that are left to the engine.
+class QueryWarningsTest {
+    @TempDir
+    static Path dir;
+
+    private static RunningStorage storage;
+
+    @BeforeAll
+    static void fiveRecordsAreStored() throws Exception {
+        storage = RunningStorage.start(RunningStorage.eager(dir));
+        List<LogRecord.Builder> records = new ArrayList<>();
+        for (String ms : List.of("7", "64", "300", "2500", "64.5")) {
+            records.add(LogRecord.newBuilder()
+                    .setTimeUnixNano(1_000_000 + records.size())
+                    .setBody(text("usual"))
+                    .addAttributes(entry("ms", ms)));
+        }
+        StoredIncident.storeRecords(storage, 1, records);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        storage.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', value = {
+        "join (select 0 as n) b using (N) | true",
+        "natural join (select 0 as n) b | true",
+        "join (select '0' as n) b using (n) | false",
+        "join (select 0 as n) b on a.n = b.n | false"
+    })
+    void aJoinThatCouldRoundATextComesWithAWarning(String join, boolean isWarned) throws Exception {
+        Answer answer = answer("select 1 from (select '0.3' as n) a " + join);
+
+        assertThat(answer.warnings).hasSize(isWarned ? 1 : 0).allMatch(text -> text.contains("on a.n = b.n"));
+    }
+
+    @Test
+    void aComparisonOfColumnsOfSeveralTypesComesWithAWarning() throws Exception {
+        assertThat(answer("select 1 from logs where columns('trace_id|body') = 'abc'").warnings)
+                .containsExactly(SqlComparisons.MIXED_COLUMNS);
+        assertThat(answer("select 1 from logs where columns(['trace_id']) = 'abc'").warnings).isEmpty();
+    }
+
+    @Test
+    void anIntersectionOfTextsAndNumbersComesWithAWarning() throws Exception {
+        assertThat(answer("select '200.0' intersect select 200").warnings).containsExactly(SqlRewriter.MIXED_SETS);
+        assertThat(answer("select 'all' union select 200").warnings).isEmpty();
+    }
+
+    @Test
+    void numberGivesTheRightOrder() throws QueryFailedException {
+        assertThat(storage.json("select max(n) as a, min(n) as b, median(n) as c, quantile_cont(n, 0.75) as d"
+                + " from (select number(attributes['ms']) as n from logs)"))
+                .contains("{\"a\":2500.0,\"b\":7.0,\"c\":64.5,\"d\":300.0}");
+    }
+
+    private static Answer answer(String sql) throws Exception {
+        Answer answer = new Answer();
+        storage.node.sql().query(sql, Visible.ALL, answer);
+        return answer;
+    }
+
+    private static final class Answer implements RowSink {
+        final List<String> warnings = new ArrayList<>();
+
+        @Override
+        public void warning(String text) {
+            warnings.add(text);
+        }
+
+        @Override
+        public void columns(List<Column> columns) {}
+
+        @Override
+        public void row(List<@Nullable Object> values) {}
+    }
+}
