@@ -2,14 +2,18 @@ package io.openwit.storage;
 
 import io.grpc.ManagedChannel;
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.process.Loops;
+import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.lake.Lake;
@@ -35,6 +39,7 @@ import io.openwit.storage.sql.LakeReader;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +49,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.apache.arrow.memory.BufferAllocator;
@@ -52,21 +59,37 @@ import org.apache.arrow.memory.RootAllocator;
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
 /// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
 public final class StorageNode implements AutoCloseable {
-    private final Deque<AutoCloseable> opened;
+    /// The streams of this process that are served at the same time: three of the handoff, and more only while batches
+    /// are refused or sent again.
+    private static final int MAX_STREAMS_INSIDE = 32;
+
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final Lander lander;
     private final SqlStore sql;
     private final Converter converter;
     private final Errands landerErrands;
     private final Errands keeper;
-    private final Optional<LakeImport> lakeImport;
-    private final Scrub scrub;
     private final Store store;
-    private final Optional<LakeWatch> watch;
-    private final Optional<Peers> peers;
-    private final Optional<Announcer> announcer;
+    private final Optional<LakeParts> inLake;
     private final SharedSenders shared;
     private final FlightServers servers;
     private final Executor executor;
+
+    /// The parts that only a storage with a lake has.
+    private record LakeParts(
+            LakeReader reader, LakeConversion publisher, LakeWatch watch, Announcer announcer, LakeImport importer) {
+        static LakeParts open(
+                Store store, Lake lake, LandedCopies copies, Stepper keeper, RandomGenerator random, Executor threads)
+                throws IOException {
+            LakeReader reader = new LakeReader(store, copies, lake, new Peers(store, lake, random, threads), threads);
+            LakeConversion publisher = new LakeConversion(store, lake, random, threads);
+            LakeWatch watch = new LakeWatch(store, lake, publisher);
+            store.known.publishTo(watch);
+            ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
+            return new LakeParts(reader, publisher, watch, new Announcer(store, lake, random, threads),
+                    new LakeImport(store, lake, publisher, limits, random, keeper));
+        }
+    }
 
     /// Opens the data directory, and repairs what an earlier run left unfinished.
     ///
@@ -76,68 +99,49 @@ public final class StorageNode implements AutoCloseable {
     /// @param random thread-safe and unpredictable; for nonces, secrets and the names of objects
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
-    /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
     /// @throws IOException the directory cannot be read or written, or has an unknown format
-    public static StorageNode open(
-            Disk disk,
-            StorageConfig config,
-            Optional<Lake> lake,
-            Optional<Predicate<String>> tokens,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry,
-            Executor executor,
-            Thread.Builder.OfPlatform queryThreads)
-            throws IOException {
-        Deque<AutoCloseable> opened = new ArrayDeque<>();
+    public StorageNode(
+            Disk disk, StorageConfig config, Optional<Lake> lake, Optional<Predicate<String>> tokens, Clocks clocks,
+            RandomGenerator random, Telemetry telemetry, Executor executor) throws IOException {
+        this.executor = executor;
         try {
-            Store store = Store.open(disk, config, clocks, telemetry);
+            store = Store.open(disk, config, clocks, telemetry);
             opened.push(store);
             LandedCopies copies = new LandedCopies(store);
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            Optional<Peers> peers = lake.map(its -> new Peers(store, its, random, executor));
-            Optional<LakeReader> reader = lake.isPresent()
-                    ? Optional.of(new LakeReader(store, copies, lake.get(), peers.orElseThrow(), executor))
-                    : Optional.empty();
-            SqlStore sql = new SqlStore(store, copies, reader, allocator, queryThreads);
-            opened.push(sql);
-            Conversion conversion;
-            Optional<LakeWatch> watch = Optional.empty();
+            Stepper keeping = new ParquetKeeper(store);
             if (lake.isPresent()) {
-                LakeConversion publishing = new LakeConversion(store, lake.get(), random, executor);
-                conversion = publishing;
-                watch = LakeWatch.of(store, lake.get(), publishing);
-                watch.ifPresent(store.known::publishTo);
+                inLake = Optional.of(LakeParts.open(store, lake.get(), copies, keeping, random, executor));
+                opened.push(inLake.get().announcer::close);
             } else {
-                conversion = new LocalConversion(store);
+                inLake = Optional.empty();
                 LakeWatch.warnOfFormerLake(store);
             }
-            Optional<Announcer> announcer = lake.map(its -> new Announcer(store, its, random, executor));
-            announcer.ifPresent(its -> opened.push(its::close));
-            Lander lander = new Lander(store, random);
+            sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator);
+            opened.push(sql);
+            lander = new Lander(store, random);
             opened.push(lander);
-            BatchCheck check = new BatchCheck(allocator, config.maxBatchBytes());
-            SharedSenders shared = new SharedSenders(store.layout, store.quarantine, clocks);
-            FlightServers servers = new FlightServers(store, tokens, check, lander, shared);
-            watch.ifPresent(its -> its.afterEachReport(lander::checkSettledInLake));
-            Stepper keeper = new ParquetKeeper(store);
-            if (conversion instanceof LakeConversion publisher) {
-                ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
-                keeper = new LakeImport(store, lake.orElseThrow(), publisher, limits, random, keeper);
-            }
-            return new StorageNode(
-                    opened, store, conversion, watch, peers, announcer, keeper, copies, lander, sql, shared, servers,
-                    executor);
+            inLake.ifPresent(its -> its.watch.afterEachReport(lander::checkSettledInLake));
+            shared = new SharedSenders(store.layout, store.quarantine, clocks);
+            BatchCheck check = new BatchCheck(allocator, config.limits().batchBytes());
+            servers = new FlightServers(store, tokens, check, lander, shared);
+            Conversion conversion = inLake.isPresent() ? inLake.get().publisher : new LocalConversion(store);
+            converter = new Converter(store, conversion, converted -> {
+                copies.converted(converted);
+                lander.roomMade();
+            });
+            landerErrands = new Errands("the lander of storage", lander);
+            keeper = new Errands("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : keeping);
         } catch (IOException | RuntimeException e) {
-            closeAll(opened, e);
+            closeAll(e);
             throw e;
         }
     }
 
     /// Closes in the reverse order of opening.
-    private static void closeAll(Deque<AutoCloseable> opened, Exception cause) {
+    private void closeAll(Exception cause) {
         while (!opened.isEmpty()) {
             try {
                 opened.pop().close();
@@ -147,50 +151,57 @@ public final class StorageNode implements AutoCloseable {
         }
     }
 
-    private StorageNode(
-            Deque<AutoCloseable> opened,
-            Store store,
-            Conversion conversion,
-            Optional<LakeWatch> watch,
-            Optional<Peers> peers,
-            Optional<Announcer> announcer,
-            Stepper keeping,
-            LandedCopies copies,
-            Lander lander,
-            SqlStore sql,
-            SharedSenders shared,
-            FlightServers servers,
-            Executor executor) {
-        this.opened = opened;
-        this.store = store;
-        this.watch = watch;
-        this.peers = peers;
-        this.announcer = announcer;
-        this.lander = lander;
-        this.sql = sql;
-        converter = new Converter(store, conversion, converted -> {
-            copies.converted(converted);
-            lander.roomMade();
-        });
-        landerErrands = new Errands("the lander of storage", lander);
-        keeper = new Errands("the merge of Parquet files", keeping);
-        lakeImport = keeping instanceof LakeImport found ? Optional.of(found) : Optional.empty();
-        scrub = new Scrub(store);
-        this.shared = shared;
-        this.servers = servers;
-        this.executor = executor;
-    }
-
     /// Loads the SQL engine, which the first query does otherwise. May be called by any thread.
     public void openSql() throws IOException {
         sql.openEngine();
+    }
+
+    /// Starts the threads of storage, and its server for the senders of this process.
+    ///
+    /// @return closes the doors, ends the threads, and closes the files
+    public Closeable run(Wiring wiring) throws IOException {
+        Loops.Group withFiles = wiring.threads();
+        withFiles.start("storage-scrub", new Scrub(store));
+        inLake.ifPresent(its -> withFiles.start("lake-watch", its.watch.job()));
+        withFiles.start("storage-keeper", keeper());
+        withFiles.start("storage-parquet", converter());
+        withFiles.start("storage-lander", lander());
+        Loops.Group others = wiring.threads();
+        inLake.ifPresent(its -> others.start("lake-announce", its.announcer));
+        lakeCache().ifPresent(cache -> others.start("lake-cache", cache));
+        others.start("storage-watch", () -> {
+            // Only a new start can tell which data is safe.
+            if (poisoned()) {
+                wiring.fatal().accept("storage's disk failed, so nothing is stored: see the log, repair the disk and"
+                        + " start again");
+            }
+            return false;
+        });
+        others.start("storage-access", Job.every(Duration.ofSeconds(1), store.clocks, this::checkAccess));
+        ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageNode::newStreamThread, null, true);
+        startInside(streams);
+        return () -> {
+            stop(Duration.ofSeconds(1));
+            streams.shutdown();
+            others.stop();
+            if (withFiles.stop()) {
+                close();
+            }
+        };
+    }
+
+    private static ForkJoinWorkerThread newStreamThread(ForkJoinPool pool) {
+        ForkJoinWorkerThread thread = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool);
+        thread.setName("storage-stream-" + thread.getPoolIndex());
+        return thread;
     }
 
     /// Starts the Flight server.
     ///
     /// @throws IOException the server cannot bind its address
     public void start() throws IOException {
-        announcer.ifPresent(its -> its.open(store.config.port()));
+        Optional<Announcer> announcer = inLake.map(LakeParts::announcer);
+        announcer.ifPresent(its -> its.open(store.config.get(StorageSettings.STORAGE_BIND).port()));
         servers.start(executor, announcer.map(its -> new LandedService(store, sql, its, executor)));
         announcer.ifPresent(its -> its.open(servers.port()));
     }
@@ -213,7 +224,7 @@ public final class StorageNode implements AutoCloseable {
         return servers.port();
     }
 
-    /// Ends the streams whose token has expired or was removed. The caller repeats this every few seconds.
+    /// Ends the streams whose token has expired or was removed.
     public void checkAccess() {
         servers.checkAccess();
     }
@@ -235,17 +246,12 @@ public final class StorageNode implements AutoCloseable {
 
     /// Empty without a lake. Its steps are part of those of the [#keeper].
     public Optional<LakeImport> lakeImport() {
-        return lakeImport;
-    }
-
-    /// Checks the files that no query reads. Runs on the thread `storage-scrub`.
-    public Stepper scrub() {
-        return scrub;
+        return inLake.map(LakeParts::importer);
     }
 
     /// Reports to the ledger of the lake. Runs on the thread `lake-watch`; empty without a lake.
     public Optional<LakeWatch> lakeWatch() {
-        return watch;
+        return inLake.map(LakeParts::watch);
     }
 
     /// For a repair of the lake.
@@ -254,26 +260,16 @@ public final class StorageNode implements AutoCloseable {
     }
 
     public boolean hasLake() {
-        return peers.isPresent();
+        return inLake.isPresent();
     }
 
     public SqlQuery sql() {
         return sql;
     }
 
-    /// The other storage nodes of the lake; empty without a lake.
-    public Optional<Peers> peers() {
-        return peers;
-    }
-
-    /// Tells the other storage nodes where this one is. Runs on the thread `lake-announce`; empty without a lake.
-    public Optional<Announcer> announcer() {
-        return announcer;
-    }
-
     /// The files of the lake that queries have downloaded; empty without a lake. Runs on the thread `lake-cache`.
     public Optional<LakeCache> lakeCache() {
-        return sql.lake().map(LakeReader::cache);
+        return inLake.map(its -> its.reader.cache());
     }
 
     /// HOST:PORT of the other endpoints that the senders of this storage have.
@@ -284,7 +280,7 @@ public final class StorageNode implements AutoCloseable {
     /// Call this before the steppers and the Flight servers start.
     public void obey(Erased erased) {
         lander.obey(erased);
-        lakeImport.ifPresent(importer -> importer.obey(erased));
+        lakeImport().ifPresent(importer -> importer.obey(erased));
     }
 
     public StoredTenant.Size sizeOf(TenantId tenant) throws IOException {
@@ -338,7 +334,7 @@ public final class StorageNode implements AutoCloseable {
     @Override
     public void close() throws IOException {
         IOException failure = new IOException("storage cannot be closed");
-        closeAll(opened, failure);
+        closeAll(failure);
         if (failure.getSuppressed().length > 0) {
             throw failure;
         }

@@ -8,7 +8,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Account;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class StorageFullDiskTest {
     void queriesGoOnAndEverythingElseRecoversWithoutARestart(String fileSystem) throws Exception {
         try (Mount disk = mount(fileSystem);
                 RunningStorage storage = RunningStorage.start(
-                        StorageConfig.of(disk.path(), "127.0.0.1", 0).withFlush(Duration.ofHours(1), BATCHES * ROWS))) {
+                        StorageSetup.of(disk.path(), "127.0.0.1", 0).withFlush(Duration.ofHours(1), BATCHES * ROWS))) {
             Telemetry telemetry = storage.telemetry;
             assertThat(StoredBatches.send(storage.node.port(), 0, BATCHES, 1)).hasSize(BATCHES);
             Path filler = disk.path().resolve("filler");

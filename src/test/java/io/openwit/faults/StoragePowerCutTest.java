@@ -8,7 +8,7 @@ import io.openwit.pipeline.Account;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ class StoragePowerCutTest {
             }
             assertThat(answered).hasSize(CUTS * BATCHES);
             try (RunningStorage storage =
-                    RunningStorage.start(StorageConfig.of(data.resolve("storage"), "127.0.0.1", 0))) {
+                    RunningStorage.start(StorageSetup.of(data.resolve("storage"), "127.0.0.1", 0))) {
                 String ids = answered.stream().map(id -> "'" + id + "'").collect(Collectors.joining(", "));
                 assertThat(Account.count(storage, "logs where batch_id in (" + ids + ")"))
                         .isEqualTo((long) ROWS * answered.size());
@@ -63,7 +63,7 @@ class StoragePowerCutTest {
     void parquetFilesAreThereWhenTheirLandingFileIsGone(int tenants, @TempDir Path directory) throws Exception {
         Needs.loopDevices();
         try (Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {
-            StorageConfig config = StorageConfig.of(disk.path().resolve("storage"), "127.0.0.1", 0)
+            StorageSetup config = StorageSetup.of(disk.path().resolve("storage"), "127.0.0.1", 0)
                     .withFlush(Duration.ofHours(1), tenants * ROWS);
             try (RunningStorage storage = RunningStorage.start(config)) {
                 assertThat(StoredBatches.send(storage.node.port(), 0, tenants, tenants)).hasSize(tenants);

@@ -12,7 +12,7 @@ import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Shape;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class Surroundings implements AutoCloseable {
 
     /// Starts storage. Before that, the handoff cannot connect, and all accepted rows stay in the WAL.
     void openStorage() throws IOException {
-        StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", storagePort)
+        StorageSetup config = StorageSetup.of(directory.resolve("storage"), "127.0.0.1", storagePort)
                 .withFlush(Duration.ofHours(1), 900_000)
                 .withSql(256L << 20, 1, Duration.ofSeconds(60), 10_000_000);
         storage = RunningStorage.start(config);

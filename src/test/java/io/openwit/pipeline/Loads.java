@@ -7,7 +7,7 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,7 +77,7 @@ public final class Loads implements AutoCloseable {
 
     /// Opens the data directory of a stopped storage node.
     static RunningStorage open(Path data) throws IOException {
-        return RunningStorage.start(StorageConfig.of(data.resolve("storage"), "127.0.0.1", 0)
+        return RunningStorage.start(StorageSetup.of(data.resolve("storage"), "127.0.0.1", 0)
                 .withSql(512L << 20, 2, Duration.ofMinutes(10), Long.MAX_VALUE));
     }
 

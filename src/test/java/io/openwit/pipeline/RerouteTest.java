@@ -7,7 +7,7 @@ import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ class RerouteTest {
     @Tag(Effort.NIGHTLY)
     void rowsGoPastNodesThatAreLostAndAreStoredOnce() throws Exception {
         long seed = Effort.SEED;
-        StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0)
+        StorageSetup config = StorageSetup.of(directory.resolve("storage"), "127.0.0.1", 0)
                 .withSql(256L << 20, 1, LIMIT.multipliedBy(5), 10_000_000);
         try (RunningStorage storage = RunningStorage.start(config);
                 Loads loads = new Loads(new Random(seed))) {

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +53,7 @@ class StartEpochTest {
     @Test
     void anEpochFromAClockThatWasAYearAheadDoesNotKeepTheNodeOut() throws Exception {
         long ahead = Instant.now().plus(Duration.ofDays(365)).getEpochSecond();
-        StorageConfig config = storage();
+        StorageSetup config = storage();
         Files.createDirectories(config.dir());
         Files.writeString(config.dir().resolve("started"), "openwit senders 1\nn1 " + ahead + "\n");
         try (RunningStorage storage = RunningStorage.start(config)) {
@@ -68,8 +68,8 @@ class StartEpochTest {
         }
     }
 
-    private StorageConfig storage() {
-        return StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
+    private StorageSetup storage() {
+        return StorageSetup.of(directory.resolve("storage"), "127.0.0.1", 0);
     }
 
     private static Map<String, String> sendingTo(RunningStorage storage, Map<String, String> settings) {

@@ -7,7 +7,7 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.follower.handoff.CutProxy;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.wal.ingest.Fencing;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ class ZombieTest {
     @Tag(Effort.NIGHTLY)
     void underLoadEveryRowIsStoredOnce() throws Exception {
         long seed = Effort.SEED;
-        StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
+        StorageSetup config = StorageSetup.of(directory.resolve("storage"), "127.0.0.1", 0);
         try (RunningStorage storage = RunningStorage.start(config);
                 CutProxy toStorage = new CutProxy(storage.node.port());
                 Loads loads = new Loads(new Random(seed))) {
@@ -85,7 +85,7 @@ class ZombieTest {
 
     @Test
     void aSuccessorWithoutDataKeepsItsPredecessorOutBeforeItHasSentAnything() throws Exception {
-        StorageConfig config = StorageConfig.of(directory.resolve("storage"), "127.0.0.1", 0);
+        StorageSetup config = StorageSetup.of(directory.resolve("storage"), "127.0.0.1", 0);
         try (RunningStorage storage = RunningStorage.start(config);
                 CutProxy toStorage = new CutProxy(storage.node.port())) {
             Map<String, String> settings = settings(toStorage);

@@ -15,7 +15,6 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.StorageInside;
 import io.openwit.follower.handoff.flight.StorageLookup;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
@@ -68,26 +67,26 @@ public final class RunningStorage implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopping;
 
-    public static StorageConfig config(Path dir) {
-        return StorageConfig.of(dir, "127.0.0.1", 0)
+    public static StorageSetup config(Path dir) {
+        return StorageSetup.of(dir, "127.0.0.1", 0)
                 .withFlush(Duration.ofHours(1), 1_000_000)
                 .withSql(256L << 20, 2, Duration.ofSeconds(20), 10_000);
     }
 
     /// A configuration that closes the landing file after each group.
-    public static StorageConfig eager(Path dir) {
+    public static StorageSetup eager(Path dir) {
         return config(dir).withFlush(Duration.ofHours(1), 1);
     }
 
-    public static RunningStorage start(StorageConfig config) throws IOException {
+    public static RunningStorage start(StorageSetup config) throws IOException {
         return new RunningStorage(config, Optional.empty(), CLOCKS);
     }
 
-    public RunningStorage(StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
+    public RunningStorage(StorageSetup config, Optional<Predicate<String>> tokens, Clocks clocks) throws IOException {
         this(new FileDisk(), config, tokens, clocks);
     }
 
-    public RunningStorage(Disk disk, StorageConfig config, Optional<Predicate<String>> tokens, Clocks clocks)
+    public RunningStorage(Disk disk, StorageSetup config, Optional<Predicate<String>> tokens, Clocks clocks)
             throws IOException {
         this(disk, config, Optional.empty(), tokens, clocks);
     }
@@ -95,15 +94,14 @@ public final class RunningStorage implements AutoCloseable {
     /// @param lake opens the lake, which counts in the telemetry of this storage
     public RunningStorage(
             Disk disk,
-            StorageConfig config,
+            StorageSetup config,
             Optional<Function<Telemetry, Lake>> lake,
             Optional<Predicate<String>> tokens,
             Clocks clocks)
             throws IOException {
-        node = StorageNode.open(
-                disk, config, lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
-                telemetry,
-                streams, Thread.ofPlatform());
+        node = new StorageNode(
+                disk, config.read(), lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
+                telemetry, streams);
         // Most tests of a lake ask no query, and the first query opens the engine.
         if (lake.isEmpty()) {
             node.openSql();

@@ -12,7 +12,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.maintenance.Converter;
@@ -88,9 +87,9 @@ public final class SteppedStore {
         }
     }
 
-    public SteppedStore(Disk disk, StorageConfig config, Clocks clocks, long seed) throws IOException {
+    public SteppedStore(Disk disk, StorageSetup config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = Store.open(disk, config, clocks, telemetry);
+        store = Store.open(disk, config.read(), clocks, telemetry);
         copies = new LandedCopies(store);
         lander = new Lander(store, new Random(seed));
         converter = new Converter(store, new LocalConversion(store), copies::converted);

@@ -26,7 +26,6 @@ import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.EpochNotice;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.flight.FlightWire;
-import io.openwit.storage.config.StorageConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -156,7 +155,7 @@ class StorageInsideTest {
     /// Storage that stops first answers no batch that it has not forced. The next start sends the others again.
     @Test
     void aBatchThatAStoppedStorageDidNotAcknowledgeIsSentAgain() throws Exception {
-        StorageConfig config = RunningStorage.config(dir.resolve("storage"));
+        StorageSetup config = RunningStorage.config(dir.resolve("storage"));
         try (FollowedWal wal = new FollowedWal(dir, RunningStorage.CLOCKS)) {
             try (RunningStorage storage = RunningStorage.start(config);
                     Node node = new Node(

@@ -13,7 +13,6 @@ import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.Gaps;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.LandedBatch;
@@ -64,7 +63,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private final boolean hasSecondNode;
     private final Map<String, Integer> counts;
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + 5 * DAY);
-    private final StorageConfig config;
+    private final StorageSetup config;
 
     private final List<Rows> sent = new ArrayList<>();
     private final Set<Rows> acknowledged = new HashSet<>();
@@ -107,7 +106,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
             case 0 -> new RetentionConfig(
                     new RetentionDays(days, Map.of(tenant, days == 0 ? 2 : 0)), RetentionConfig.NO_LIMIT, Map.of(), 0);
             case 1 -> new RetentionConfig(new RetentionDays(days, Map.of()), 16_000, Map.of(tenant, 12_000L), 0);
-            default -> RetentionConfig.ofDays(days);
+            default -> StorageSetup.days(days);
         };
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.Sealer;
@@ -24,7 +23,7 @@ public final class StoredParquet {
     /// Sends the batches to a storage node and returns the only Parquet file.
     public static Path file(Path home, Signal signal, List<Batch> batches) throws Exception {
         int rows = batches.stream().mapToInt(batch -> batch.header().rows()).sum();
-        StorageConfig config = RunningStorage.config(home).withFlush(Duration.ofHours(1), rows);
+        StorageSetup config = RunningStorage.config(home).withFlush(Duration.ofHours(1), rows);
         try (RunningStorage storage = RunningStorage.start(config);
                 RawPut put = storage.put().schema(signal)) {
             for (int i = 0; i < batches.size(); i++) {

@@ -19,7 +19,6 @@ import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.lake.LakeConfig;
 import io.openwit.wal.ingest.IngestSettings;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,13 +50,7 @@ public final class LakeRules {
 
     /// The lake of a configuration that has a warehouse.
     public static LakeConfig lake(Config config) {
-        return new LakeConfig(
-                config.get(LakeSettings.LAKE_WAREHOUSE).orElseThrow(),
-                config.get(LakeSettings.LAKE_NAMESPACE),
-                Duration.ofSeconds(config.get(LakeSettings.LAKE_COMMIT_SECONDS)),
-                config.get(LakeSettings.LAKE_QUERY_CACHE),
-                config.get(LakeSettings.LAKE_CATALOG),
-                config.all(LakeSettings.LAKE_CATALOG_PROPERTIES));
+        return new LakeConfig(config);
     }
 
     /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.

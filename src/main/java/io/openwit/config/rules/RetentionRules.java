@@ -6,8 +6,11 @@ import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_DAYS;
 import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_MAX_BYTES;
 
 import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
+import io.openwit.storage.config.RetentionConfig;
+import io.openwit.wal.ingest.IngestSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +29,13 @@ public final class RetentionRules {
         return new RetentionDays(config.get(STORAGE_RETENTION_DAYS), byTenant(config.all(STORAGE_TENANT_DAYS)));
     }
 
-    public static Map<TenantId, Long> maxBytesOfTenants(Config config) {
+    public static RetentionConfig ofStorage(Config config) {
+        return new RetentionConfig(
+                days(config), config.get(STORAGE_MAX_BYTES).orElse(RetentionConfig.NO_LIMIT), maxBytesOfTenants(config),
+                config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() ? IngestSettings.reserveBytes(config) : 0);
+    }
+
+    static Map<TenantId, Long> maxBytesOfTenants(Config config) {
         Map<TenantId, Long> limits = new HashMap<>();
         byTenant(config.all(STORAGE_TENANT_MAX_BYTES))
                 .forEach((tenant, limit) -> limit.ifPresent(bytes -> limits.put(tenant, bytes)));

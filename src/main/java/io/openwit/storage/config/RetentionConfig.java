@@ -20,11 +20,6 @@ public record RetentionConfig(
         }
     }
 
-    /// The same days for all tenants, without a size limit.
-    public static RetentionConfig ofDays(int days) {
-        return new RetentionConfig(new RetentionDays(days, Map.of()), NO_LIMIT, Map.of(), 0);
-    }
-
     /// The tenant's own limit, or [#NO_LIMIT].
     public long maxBytesOf(TenantId tenant) {
         return maxBytesOfTenants.getOrDefault(tenant, NO_LIMIT);

@@ -6,6 +6,10 @@ public final class OneLine {
 
     private OneLine() {}
 
+    public static String of(Exception failure) {
+        return of(String.valueOf(failure.getMessage()));
+    }
+
     public static String of(String message) {
         String line = message.lines().findFirst().orElse("").replaceAll("\\p{Cntrl}", " ");
         return line.length() <= MAX_CHARS ? line : line.substring(0, MAX_CHARS) + "…";

@@ -287,7 +287,7 @@ public final class ParquetFiles {
         } catch (IOException e) {
             unreadable.set(path);
             telemetry.alarms().raise(Alarm.STORAGE_PARQUET_DAMAGED, path + " cannot be read: "
-                    + OneLine.of(String.valueOf(e.getMessage())) + "; queries that need it fail; if that lasts,"
+                    + OneLine.of(e) + "; queries that need it fail; if that lasts,"
                     + " move it away and send its rows again with `openwit archive restore`");
             throw e;
         }
@@ -323,7 +323,7 @@ public final class ParquetFiles {
                 + Layout.nameOf(path) + ".damaged";
         boolean exists = layout.disk().exists(path);
         if (exists || !gaps.isOpen(name)) {
-            String text = exists ? OneLine.of(String.valueOf(finding.getMessage())) : path + " has disappeared";
+            String text = exists ? OneLine.of(finding) : path + " has disappeared";
             gaps.open(name, Gap.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
             if (exists) {
                 quarantine.keep(path, name);

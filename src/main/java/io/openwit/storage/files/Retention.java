@@ -5,7 +5,6 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.config.RetentionConfig;
 import java.io.IOException;
@@ -38,7 +37,7 @@ public final class Retention {
 
     private final Disk disk;
     private final Path file;
-    private final RetentionDays days;
+    private final RetentionConfig config;
     private final boolean isLimited;
     private final Clocks clocks;
     private final long behindAtStartNanos;
@@ -52,8 +51,8 @@ public final class Retention {
     private Retention(Disk disk, Path file, RetentionConfig config, Clocks clocks, DroppedDays dropped) {
         this.disk = disk;
         this.file = file;
-        this.days = config.days();
-        this.isLimited = !days.isUnlimited() || config.limitsSize();
+        this.config = config;
+        this.isLimited = !config.days().isUnlimited() || config.limitsSize();
         this.clocks = clocks;
         this.wallNanos = clocks.wallNanos();
         this.behindAtStartNanos = Math.max(0, TimeUnit.DAYS.toNanos(dropped.today().toEpochDay()) - wallNanos);
@@ -78,6 +77,10 @@ public final class Retention {
         return retention;
     }
 
+    public RetentionConfig config() {
+        return config;
+    }
+
     public DroppedDays dropped() {
         return dropped;
     }
@@ -97,7 +100,7 @@ public final class Retention {
     /// Whether storage is meant to keep the tenant's rows of this day. Unlike [#drops], it does not wait until the
     /// clock is trusted.
     public boolean keeps(TenantId tenant, LocalDate day) {
-        LocalDate first = DroppedDays.firstKept(LandedBatch.dayOf(clocks.wallNanos()), days.of(tenant));
+        LocalDate first = DroppedDays.firstKept(LandedBatch.dayOf(clocks.wallNanos()), config.days().of(tenant));
         return !isBefore(day, first) && !isBefore(day, dropped.firstKept(tenant));
     }
 
@@ -107,7 +110,7 @@ public final class Retention {
 
     /// The configuration key because of which a partition is dropped.
     public String keyThatDrops(DayPartition partition) {
-        return dropped.reason(partition.tenant(), partition.day()).key(partition.tenant(), days);
+        return dropped.reason(partition.tenant(), partition.day()).key(partition.tenant(), config.days());
     }
 
     /// Notes that the Parquet files of all dropped days before this one are deleted.
@@ -141,7 +144,7 @@ public final class Retention {
         LocalDate today = LandedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos() - behindAtStartNanos));
         boolean hasLeapt = today.isAfter(dropped.today().plusDays(1));
         boolean isTrusted = monotonic - steadySinceNanos >= (hasLeapt ? TRUST_AFTER_LEAP_NANOS : TRUST_NANOS);
-        change(isTrusted ? dropped.asOf(today, days) : untrusted(dropped, today));
+        change(isTrusted ? dropped.asOf(today, config.days()) : untrusted(dropped, today));
     }
 
     /// A clock that is not trusted drops nothing. It gives a new storage its first day, and takes back what a clock

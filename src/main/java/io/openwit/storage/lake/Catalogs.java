@@ -3,6 +3,7 @@ package io.openwit.storage.lake;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.storage.config.LakeSettings;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -42,7 +43,7 @@ final class Catalogs {
         properties.put(CatalogProperties.METRICS_REPORTER_IMPL, SilentReporter.class.getName());
         if (config.catalog().isPresent()) {
             properties.putAll(REST_DEFAULTS);
-            properties.putAll(config.catalogProperties());
+            properties.putAll(config.keys().all(LakeSettings.LAKE_CATALOG_PROPERTIES));
             properties.put(CatalogProperties.URI, config.catalog().get().toString());
             if (!properties.containsKey(OAuth2Properties.CREDENTIAL)) {
                 // Iceberg warns of its default for this address, even if it has a token and asks for none.

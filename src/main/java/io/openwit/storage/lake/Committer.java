@@ -1,13 +1,14 @@
 package io.openwit.storage.lake;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.Ledger.Entry;
 import java.io.IOException;
@@ -45,10 +46,9 @@ public final class Committer implements Stepper {
     private final Clocks clocks;
     private final Alarms alarms;
     private final LakeMetrics metrics;
-    private final Wakeup wakeup = new Wakeup();
     private final Map<Signal, Long> dueNanos = new EnumMap<>(Signal.class);
+    private final Job renewal;
     private SoleWriter soleWriter;
-    private long renewNanos;
     private volatile long leaseEndNanos;
 
     /// @param random tells this start of the node from others
@@ -59,8 +59,9 @@ public final class Committer implements Stepper {
         soleWriter = new SoleWriter(lake, candidate);
         alarms = telemetry.alarms();
         metrics = telemetry.metrics().lake;
-        renewNanos = clocks.monotonicNanos();
-        leaseEndNanos = renewNanos;
+        leaseEndNanos = clocks.monotonicNanos();
+        renewal = Job.every(RENEW_EVERY, clocks, this::renew).alarm(alarms, Alarm.LAKE_COMMIT_FAILED, "", 1,
+                e -> "the lease or the warehouse is out of reach: " + e.getMessage());
     }
 
     /// Thread-safe.
@@ -72,9 +73,7 @@ public final class Committer implements Stepper {
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
-        if (now - renewNanos >= 0) {
-            renew(now);
-        }
+        renewal.step();
         metrics.committer.set(holdsLease() ? 1 : 0);
         for (Signal signal : Signal.values()) {
             if (holdsLease() && now - dueNanos.getOrDefault(signal, now) >= 0) {
@@ -85,24 +84,14 @@ public final class Committer implements Stepper {
         return false;
     }
 
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
-    }
-
-    private void renew(long now) {
-        renewNanos = now + RENEW_EVERY.toNanos();
-        try {
-            boolean isHeld = lake.ledger().lease(candidate, LEASE);
-            leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
-            if (isHeld) {
-                soleWriter.look();
-            } else {
-                handOver();
-            }
-            alarms.clear(Alarm.LAKE_COMMIT_FAILED);
-        } catch (IOException e) {
-            alarms.raise(Alarm.LAKE_COMMIT_FAILED, "the lease or the warehouse is out of reach: " + e.getMessage());
+    private void renew() throws IOException {
+        long now = clocks.monotonicNanos();
+        boolean isHeld = lake.ledger().lease(candidate, LEASE);
+        leaseEndNanos = isHeld ? now + LEASE.toNanos() : now;
+        if (isHeld) {
+            soleWriter.look();
+        } else {
+            handOver();
         }
     }
 
@@ -121,7 +110,7 @@ public final class Committer implements Stepper {
         try {
             boolean isBehind = commit(signal);
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());
-            return isBehind ? Duration.ZERO : lake.config().commitEvery();
+            return isBehind ? Duration.ZERO : Duration.ofSeconds(lake.config().get(LakeSettings.LAKE_COMMIT_SECONDS));
         } catch (LakeSetBackException e) {
             // Each node raises the alarm when it finds the note in the ledger.
             alarms.clear(Alarm.LAKE_COMMIT_FAILED, signal.label());

@@ -1,36 +1,37 @@
 package io.openwit.storage.lake;
 
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.storage.config.LakeSettings;
 import java.net.URI;
-import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 
 /// The section `lake` of the configuration.
 ///
-/// @param queryCacheBytes room on the disk for the files that queries read
-/// @param catalog of a REST catalog; empty for the JDBC catalog in Postgres
-/// @param catalogProperties for Iceberg's REST client; they may be secret
-public record LakeConfig(
-        ObjectUrl warehouse,
-        String namespace,
-        Duration commitEvery,
-        long queryCacheBytes,
-        Optional<URI> catalog,
-        Map<String, String> catalogProperties) {
-    public LakeConfig {
-        catalogProperties = Map.copyOf(catalogProperties);
+/// @param keys have a warehouse
+public record LakeConfig(Config keys) {
+    public <T> T get(ConfigKey<T> key) {
+        return keys.get(key);
     }
 
-    /// The defaults.
-    public static LakeConfig of(ObjectUrl warehouse) {
-        return new LakeConfig(warehouse, "openwit", Duration.ofSeconds(60), 4L << 30, Optional.empty(), Map.of());
+    public ObjectUrl warehouse() {
+        return get(LakeSettings.LAKE_WAREHOUSE).orElseThrow();
+    }
+
+    public String namespace() {
+        return get(LakeSettings.LAKE_NAMESPACE);
+    }
+
+    /// The address of a REST catalog; empty for the JDBC catalog in Postgres.
+    public Optional<URI> catalog() {
+        return get(LakeSettings.LAKE_CATALOG);
     }
 
     /// The directory of the three tables.
     public ObjectUrl directory() {
-        return warehouse.resolve(namespace);
+        return warehouse().resolve(namespace());
     }
 
     public ObjectUrl directoryOf(Signal signal) {

@@ -99,7 +99,7 @@ public final class LakeTables implements Closeable {
                 var _ = ((SupportsNamespaces) catalog()).namespaceExists(Namespace.of(config.namespace()));
                 return Optional.empty();
             } catch (NotAuthorizedException | ForbiddenException | BadRequestException e) {
-                return Optional.of(OneLine.of(String.valueOf(e.getMessage())));
+                return Optional.of(OneLine.of(e));
             }
         });
     }

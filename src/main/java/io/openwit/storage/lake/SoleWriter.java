@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.lake.ledger.PostgresLedger;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -77,11 +76,11 @@ public final class SoleWriter {
     /// Waits until the holder of this ledger's lease is alone, unless the tables never had a committer.
     ///
     /// @throws IOException another installation is running, or that is still unknown after [#MAX_WAIT]
-    public static void await(Lake lake, PostgresLedger ledger, Clocks clocks) throws IOException {
+    public static void await(Lake lake, Clocks clocks) throws IOException {
         long endNanos = clocks.monotonicNanos() + MAX_WAIT.toNanos();
         String last = read(lake);
         for (String line = last; !line.isEmpty(); last = line, line = read(lake)) {
-            String own = ledger.leaseHolder().orElse("");
+            String own = lake.postgres().leaseHolder().orElse("");
             if (line.equals(own + ALONE)) {
                 return;
             }

@@ -2,8 +2,8 @@ package io.openwit.storage.lake;
 
 import io.openwit.base.model.Signal;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger.Backlog;
 import io.openwit.storage.lake.ledger.Ledger.Entry;
+import io.openwit.storage.lake.ledger.Ledger.FilesAbove;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -52,35 +52,35 @@ public record TableState(
         Optional<VersionHint> hint = VersionHint.read(lake.objects(), lake.config().directoryOf(signal));
         LakeTable table = lake.tables().load(signal);
         long mark = LakeTables.checked(table::mark);
-        Backlog backlog = lake.ledger().above(signal, mark - 1, maxPublishes + 1);
-        checkNotSetBack(lake, hint, table, backlog);
-        List<Entry> above = backlog.entries().stream().filter(entry -> entry.number() > mark).toList();
-        return new TableState(hint, table, mark, above, backlog.pruned() > mark);
+        FilesAbove listed = lake.ledger().above(signal, mark - 1, maxPublishes + 1);
+        checkNotSetBack(lake, hint, table, listed);
+        List<Entry> above = listed.entries().stream().filter(entry -> entry.number() > mark).toList();
+        return new TableState(hint, table, mark, above, listed.pruned() > mark);
     }
 
-    /// @param backlog begins with the publish of the mark
-    private static void checkNotSetBack(Lake lake, Optional<VersionHint> hint, LakeTable table, Backlog backlog)
+    /// @param listed begins with the publish of the mark
+    private static void checkNotSetBack(Lake lake, Optional<VersionHint> hint, LakeTable table, FilesAbove listed)
             throws IOException {
         String name = table.signal().label();
         if (hint.isPresent() && hint.get().isAheadOf(table, lake)) {
             throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
                     + name + ", but the warehouse has " + hint.get().name());
         }
-        if (table.mark() > backlog.newest()) {
+        if (table.mark() > listed.newest()) {
             throw new LakeSetBackException("the table " + name + " has publish " + table.mark()
-                    + ", but the ledger ends at " + backlog.newest());
+                    + ", but the ledger ends at " + listed.newest());
         }
         // A restored ledger gives its numbers a second time. The commits would skip those up to the mark.
         String last = table.iceberg().properties().get(LakeTable.MARK_FILE);
-        if (last != null && backlog.pruned() < table.mark()
-                && backlog.entries().stream().noneMatch(entry -> entry.file().url().name().equals(last))) {
+        if (last != null && listed.pruned() < table.mark()
+                && listed.entries().stream().noneMatch(entry -> entry.file().url().name().equals(last))) {
             throw new LakeSetBackException(
                     "the table " + name + " has another publish " + table.mark() + " than the ledger");
         }
         // Another committer may have committed and pruned since the table was loaded.
-        if (backlog.pruned() > table.mark() && backlog.pruned() > lake.tables().load(table.signal()).mark()) {
+        if (listed.pruned() > table.mark() && listed.pruned() > lake.tables().load(table.signal()).mark()) {
             throw new LakeSetBackException("the table " + name + " ends at publish " + table.mark()
-                    + ", but has had publish " + backlog.pruned());
+                    + ", but has had publish " + listed.pruned());
         }
     }
 }

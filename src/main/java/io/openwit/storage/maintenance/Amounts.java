@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Sums up the bytes of tenants, and formats them for the details of alarms.
-final class Amounts {
+public final class Amounts {
     private static final int MAX_NAMED_TENANTS = 10;
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB");
 
@@ -35,7 +35,7 @@ final class Amounts {
                 + Alarms.rowsByTenant(first(tenants)) + ")";
     }
 
-    static String first(List<String> tenants) {
+    public static String first(List<String> tenants) {
         return tenants.stream().limit(MAX_NAMED_TENANTS).collect(Collectors.joining(", "))
                 + (tenants.size() > MAX_NAMED_TENANTS ? " and others" : "");
     }

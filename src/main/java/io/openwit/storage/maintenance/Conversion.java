@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 
 /// Where the [Converter] puts the batches of a landing file: on this disk, or in the lake. Owned by its thread.
 public interface Conversion {
+    Duration RETRY_AFTER = Duration.ofSeconds(2);
+
     /// Names each piece of the work for [RiskyWork].
     Stream<String> works(LandedFile landing);
 
@@ -24,7 +26,7 @@ public interface Conversion {
 
     /// How long to wait after a failure of [#write].
     default Duration pause() {
-        return Converter.RETRY_AFTER;
+        return RETRY_AFTER;
     }
 
     /// The alarm for a failure of [#write].

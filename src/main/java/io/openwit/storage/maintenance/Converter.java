@@ -18,7 +18,6 @@ import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +33,6 @@ import java.util.logging.Logger;
 /// batches, and queries have switched. A batch that the disk has damaged becomes a [Gap].
 public final class Converter implements Stepper {
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
-
-    static final Duration RETRY_AFTER = Duration.ofSeconds(2);
 
     private final Store store;
     private final Disk disk;
@@ -99,7 +96,7 @@ public final class Converter implements Stepper {
         // The watch of the lake raises this alarm, with its cause and its remedy.
         if (alarm != Alarm.LAKE_SET_BACK) {
             store.telemetry.alarms().raise(alarm, landing.file() + ": " + e.getClass().getSimpleName() + ": "
-                    + OneLine.of(String.valueOf(e.getMessage())) + "; retrying every " + conversion.pause().toSeconds()
+                    + OneLine.of(e) + "; retrying every " + conversion.pause().toSeconds()
                     + " s");
         }
     }

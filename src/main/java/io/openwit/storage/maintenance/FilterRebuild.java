@@ -9,18 +9,12 @@ import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Sets the bits of an incomplete [BatchFilter] from the metadata of all Parquet files. Owned by the [Scrub].
 final class FilterRebuild {
-    private static final Logger LOG = Logger.getLogger(FilterRebuild.class.getName());
-    private static final long RETRY_NANOS = 60_000_000_000L;
-
     private final Store store;
     private @Nullable Pass pass;
-    private long notBeforeNanos;
 
     private static final class Pass {
         private final long generation;
@@ -41,49 +35,36 @@ final class FilterRebuild {
 
     FilterRebuild(Store store) {
         this.store = store;
-        notBeforeNanos = store.clocks.monotonicNanos();
     }
 
     /// Adds the batches of one partition.
     ///
     /// @return whether it did anything
-    boolean step() {
-        long now = store.clocks.monotonicNanos();
-        if (now - notBeforeNanos < 0) {
-            return false;
-        }
+    boolean round() throws IOException {
         Pass current = pass != null ? pass : new Pass(store);
         pass = current;
         if (current.converting.filter(store.catalogue::isPending).isPresent()) {
             return false;
         }
-        try {
-            Tour tour = current.tour != null ? current.tour : Tour.oldestFirst(store.layout, day -> true);
-            current.tour = tour;
-            Optional<DayPartition> partition = tour.current();
-            if (partition.isPresent()) {
-                add(partition.get(), current.bits);
-                tour.advance();
-            } else {
-                current.bits.save();
-                store.filter.complete(current.generation);
-                pass = null;
-            }
-            return true;
-        } catch (IOException e) {
-            if (!store.isStopping()) {
-                LOG.log(Level.WARNING, "the index of batches is rebuilt further in a minute: {0}", e.toString());
-            }
-            notBeforeNanos = now + RETRY_NANOS;
-            return false;
+        Tour tour = current.tour != null ? current.tour : Tour.oldestFirst(store.layout, day -> true);
+        current.tour = tour;
+        Optional<DayPartition> partition = tour.current();
+        if (partition.isEmpty()) {
+            current.bits.save();
+            store.filter.complete(current.generation);
+            pass = null;
+        } else if (add(partition.get(), current.bits)) {
+            tour.advance();
         }
+        return true;
     }
 
-    private void add(DayPartition partition, BatchFilter.Additions bits) throws IOException {
+    /// @return false if storage stops before all files are read
+    private boolean add(DayPartition partition, BatchFilter.Additions bits) throws IOException {
         try (Catalogue.View view = store.catalogue.view(partition::equals)) {
             for (Path file : store.parquet.paths(partition, view)) {
                 if (store.isStopping()) {
-                    throw new IOException("storage is stopping");
+                    return false;
                 }
                 Optional<ParquetFiles.Described> described = store.parquet.describe(partition, file);
                 if (described.isPresent()) {
@@ -91,5 +72,6 @@ final class FilterRebuild {
                 }
             }
         }
+        return true;
     }
 }

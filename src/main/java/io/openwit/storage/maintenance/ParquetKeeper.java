@@ -1,15 +1,18 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// reads it, and the keeper goes on meanwhile.
 public final class ParquetKeeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(ParquetKeeper.class.getName());
-    private static final long LOOK_NANOS = 10_000_000_000L;
-    private static final long RETRY_NANOS = 60_000_000_000L;
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(10);
+    private static final Duration RETRY = Duration.ofMinutes(1);
 
     /// The subject of `storage-retention-failed` for the size limits.
     private static final String SIZE = "size";
@@ -43,16 +46,15 @@ public final class ParquetKeeper implements Stepper {
     private final RoomKeeper room;
     private final MergeQueue merges = new MergeQueue();
     private final long startNanos;
-    private final Wakeup wakeup = new Wakeup();
+    private final Job rounds;
+    private final Job looks;
+    private final Job limits;
 
     /// Visits each partition once after a start: marks its files, and finds those that are not merged.
     private @Nullable Tour survey;
 
     /// Whether the size limits have not been applied since the last look.
     private boolean isLimitDue;
-
-    private long nextLookNanos;
-    private long notBeforeNanos;
 
     public ParquetKeeper(Store store) {
         this.store = store;
@@ -63,41 +65,36 @@ public final class ParquetKeeper implements Stepper {
         census = new Census(store);
         room = new RoomKeeper(store);
         startNanos = store.clocks.monotonicNanos();
-        nextLookNanos = startNanos;
-        notBeforeNanos = startNanos;
+        Alarms alarms = store.telemetry.alarms();
+        rounds = Job.inRounds(Duration.ZERO, store.clocks, this::round).retrying(new Backoff(RETRY, RETRY)).alarm(
+                alarms, Alarm.STORAGE_COMPACTION_FAILED, "", 1, e -> "Parquet files cannot be listed or deleted: " + e);
+        looks = Job.every(LOOK_EVERY, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, "", 1,
+                e -> "no days are dropped, because the first day to keep cannot be saved: " + e.getMessage());
+        limits = Job.every(Duration.ZERO, store.clocks, room::limit)
+                .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1, e -> "no days are dropped for size: " + e);
+    }
+
+    @Override
+    public boolean step() {
+        return !store.isStopping() && rounds.step();
     }
 
     /// Deletes replaced files, drops old files, or merges small ones.
-    @Override
-    public boolean step() {
+    private boolean round() throws IOException {
         long now = store.clocks.monotonicNanos();
-        if (store.isStopping() || now - notBeforeNanos < 0) {
-            return false;
+        // No merge follows a failed deletion, because the file of a failed merge must not overlap with a later one.
+        boolean hasWorked = deleteUnread();
+        if (looks.isDue()) {
+            looks.step();
+            look(now);
+            room.watch(now);
         }
-        try {
-            // No merge follows a failed deletion, because the file of a failed merge must not overlap with a later one.
-            boolean hasWorked = deleteUnread();
-            if (now - nextLookNanos >= 0) {
-                nextLookNanos = now + LOOK_NANOS;
-                look(now);
-                room.watch(now);
-            }
-            hasWorked |= retain();
-            // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
-            survey();
-            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED);
-            return merge(now) || hasWorked;
-        } catch (IOException e) {
-            notBeforeNanos = now + RETRY_NANOS;
-            store.telemetry.alarms().raise(Alarm.STORAGE_COMPACTION_FAILED,
-                    "Parquet files cannot be listed or deleted: " + e);
-            return false;
-        }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
+        hasWorked |= retain();
+        // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
+        survey();
+        Optional<DayPartition> due = merges.takeDue();
+        due.ifPresent(partition -> merge(partition, now));
+        return due.isPresent() || hasWorked;
     }
 
     private boolean deleteUnread() throws IOException {
@@ -120,18 +117,12 @@ public final class ParquetKeeper implements Stepper {
         return !unread.isEmpty();
     }
 
+    private void dropDays() throws IOException {
+        store.retention.look();
+        isLimitDue = true;
+    }
+
     private void look(long now) {
-        try {
-            store.retention.look();
-            store.telemetry.alarms().clear(Alarm.STORAGE_RETENTION_FAILED);
-            isLimitDue = true;
-        } catch (IOException e) {
-            store.telemetry
-                    .alarms()
-                    .raise(Alarm.STORAGE_RETENTION_FAILED,
-                            "no days are dropped, because the first day to keep cannot be saved: "
-                                    + e.getMessage());
-        }
         catalogue.takeChanged().forEach(merges::changed);
         merges.look(now);
         store.parquet.look();
@@ -156,19 +147,10 @@ public final class ParquetKeeper implements Stepper {
         }
         if (isLimitDue && census.isComplete()) {
             isLimitDue = false;
-            limit();
+            limits.step();
         }
         // Without a size limit only metrics and the alarm wait for the census, so a pause follows each of its steps.
         return hasCounted && store.config.retention().limitsSize() || !expiry.isDone();
-    }
-
-    private void limit() {
-        try {
-            room.limit();
-            store.telemetry.alarms().clear(Alarm.STORAGE_RETENTION_FAILED, SIZE);
-        } catch (IOException e) {
-            store.telemetry.alarms().raise(Alarm.STORAGE_RETENTION_FAILED, SIZE, "no days are dropped for size: " + e);
-        }
     }
 
     private void survey() throws IOException {
@@ -187,13 +169,6 @@ public final class ParquetKeeper implements Stepper {
         }
     }
 
-    /// @return whether a partition was due
-    private boolean merge(long now) {
-        Optional<DayPartition> due = merges.takeDue();
-        due.ifPresent(partition -> merge(partition, now));
-        return due.isPresent();
-    }
-
     private void merge(DayPartition partition, long now) {
         Path directory = store.layout.directory(partition);
         String work = "a merge in " + directory;
@@ -209,18 +184,18 @@ public final class ParquetKeeper implements Stepper {
                         merges.again(partition);
                     }
                 }
-                case POSTPONE -> merges.retryAt(partition, now + LOOK_NANOS);
+                case POSTPONE -> merges.retryAt(partition, now + LOOK_EVERY.toNanos());
                 case GIVE_UP -> {
                 }
             }
             store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED, directory.toString());
         } catch (IOException e) {
             if (!store.isStopping()) {
-                merges.retryAt(partition, now + RETRY_NANOS);
+                merges.retryAt(partition, now + RETRY.toNanos());
                 store.telemetry
                         .alarms()
                         .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
-                                + " cannot be merged: " + OneLine.of(String.valueOf(e.getMessage())));
+                                + " cannot be merged: " + OneLine.of(e));
             }
         }
     }

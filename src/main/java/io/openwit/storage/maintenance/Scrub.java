@@ -2,8 +2,9 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.base.disk.CheckedText;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
@@ -12,6 +13,7 @@ import io.openwit.storage.files.ParquetFiles;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -41,8 +43,8 @@ public final class Scrub implements Stepper {
 
     private final Store store;
     private final Path progress;
-    private final FilterRebuild rebuild;
-    private final Wakeup wakeup = new Wakeup();
+    private final Job rebuild;
+    private final Job checks;
 
     /// Null between two passes.
     private @Nullable Tour tour;
@@ -62,41 +64,32 @@ public final class Scrub implements Stepper {
     public Scrub(Store store) {
         this.store = store;
         progress = store.layout.root().resolve(KIND);
-        rebuild = new FilterRebuild(store);
+        Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
+        rebuild = Job.inRounds(Duration.ZERO, store.clocks, new FilterRebuild(store)::round).retrying(minute)
+                .saying(e -> "the index of batches is rebuilt further in a minute: " + e);
+        checks = Job.inRounds(Duration.ZERO, store.clocks, this::checkInPace).retrying(minute)
+                .saying(e -> "the scrub continues in a minute: " + e);
         notBeforeNanos = store.clocks.monotonicNanos();
         savedNanos = notBeforeNanos;
     }
 
-    /// Checks one Parquet file or one page of the filter, if it is time to.
     @Override
     public boolean step() {
+        return !store.isStopping() && ((!store.filter.isComplete() && rebuild.step()) || checks.step());
+    }
+
+    /// Checks one Parquet file or one page of the filter, if it is time to.
+    private boolean checkInPace() throws IOException {
         long now = store.clocks.monotonicNanos();
-        if (store.isStopping()) {
-            return false;
-        }
-        if (!store.filter.isComplete() && rebuild.step()) {
-            return true;
-        }
         if (now - notBeforeNanos < 0) {
             return false;
         }
-        try {
-            long nanos = checkNext(now) * 1_000_000_000L / BYTES_PER_SECOND;
-            passNanos += nanos;
-            if (tour != null) {
-                notBeforeNanos = Math.max(notBeforeNanos, now - MAX_CATCH_UP_NANOS) + nanos;
-            }
-            return true;
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "the scrub continues in a minute: {0}", e.toString());
-            notBeforeNanos = now + MINUTE_NANOS;
-            return false;
+        long nanos = checkNext(now) * 1_000_000_000L / BYTES_PER_SECOND;
+        passNanos += nanos;
+        if (tour != null) {
+            notBeforeNanos = Math.max(notBeforeNanos, now - MAX_CATCH_UP_NANOS) + nanos;
         }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
+        return true;
     }
 
     /// @return the number of bytes that the step counts as

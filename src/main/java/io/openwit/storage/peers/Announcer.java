@@ -1,8 +1,8 @@
 package io.openwit.storage.peers;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
@@ -44,14 +44,14 @@ public final class Announcer implements Stepper {
     private final NodeId node;
     private final String secret;
     private final Executor threads;
-    private final Wakeup wakeup = new Wakeup();
 
-    /// Held during each call to Postgres. Guards the three fields below it.
+    /// Held during each call to Postgres. Guards the four fields below it.
     private final ReentrantLock lock = new ReentrantLock();
 
-    private long dueNanos;
+    private final Job job;
+    private long calledNanos;
     private long forgetNanos;
-    private boolean hasFailed;
+    private boolean wasAnswered;
 
     /// Empty before the start and after the stop.
     private volatile Optional<Peer> self = Optional.empty();
@@ -65,8 +65,8 @@ public final class Announcer implements Stepper {
         random.nextBytes(bytes);
         secret = HexFormat.of().formatHex(bytes);
         this.threads = threads;
-        dueNanos = store.clocks.monotonicNanos();
-        forgetNanos = dueNanos + GRACE.toNanos();
+        job = Job.every(EVERY, store.clocks, this::announce).saying(
+                e -> "this node cannot announce itself to the queries of others, and tries again: " + e.getMessage());
     }
 
     String secret() {
@@ -83,7 +83,8 @@ public final class Announcer implements Stepper {
                 secret));
         if (!peer.equals(self)) {
             self = peer;
-            awaitBriefly(this::announce);
+            job.runSoon();
+            awaitBriefly(job::step);
         }
     }
 
@@ -91,9 +92,7 @@ public final class Announcer implements Stepper {
     public boolean step() {
         if (lock.tryLock()) {
             try {
-                if (store.clocks.monotonicNanos() - dueNanos >= 0) {
-                    announce();
-                }
+                job.step();
             } finally {
                 lock.unlock();
             }
@@ -101,33 +100,22 @@ public final class Announcer implements Stepper {
         return false;
     }
 
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
-    }
-
-    private void announce() {
+    private void announce() throws IOException {
         long now = store.clocks.monotonicNanos();
-        if (now - dueNanos > GRACE.toNanos() / 2) {
-            // This process, or the last call to Postgres, has stood still.
+        if (!wasAnswered || now - calledNanos > EVERY.plus(GRACE.dividedBy(2)).toNanos()) {
+            // The last call to Postgres has failed or stood still, or this process has stood still.
             forgetNanos = now + GRACE.toNanos();
         }
-        dueNanos = now + EVERY.toNanos();
-        try {
-            for (Peer peer : self.stream().toList()) {
-                table.announce(peer);
-                if (now - forgetNanos >= 0) {
-                    forgetNanos = now + GRACE.toNanos();
-                    table.forget(FORGET_AFTER);
-                }
+        calledNanos = now;
+        wasAnswered = false;
+        for (Peer peer : self.stream().toList()) {
+            table.announce(peer);
+            if (now - forgetNanos >= 0) {
+                forgetNanos = now + GRACE.toNanos();
+                table.forget(FORGET_AFTER);
             }
-            hasFailed = false;
-        } catch (IOException e) {
-            LOG.log(hasFailed ? Level.FINE : Level.WARNING,
-                    "this node cannot announce itself to the queries of others, and tries again: {0}", e.getMessage());
-            hasFailed = true;
-            forgetNanos = store.clocks.monotonicNanos() + GRACE.toNanos();
         }
+        wasAnswered = true;
     }
 
     /// Withdraws the node, unless it has landed rows. Call this when no more rows can land.

@@ -102,11 +102,7 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
             Status status = Status.INTERNAL;
             try {
                 call.sendHeaders(new Metadata());
-                if (ticket.equals(PeerMessages.NAMES)) {
-                    sendBatches(Peers.landedOn(store));
-                } else {
-                    sendCopies(Ticket.parse(ticket));
-                }
+                sendCopies(Ticket.parse(ticket));
                 status = Status.OK;
             } catch (QueryFailedException e) {
                 status = failed(e.reason(), String.valueOf(e.getMessage()));

@@ -2,7 +2,6 @@ package io.openwit.storage.peers;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
@@ -32,7 +31,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /// The answers of all other storage nodes to one ticket. Each node is read by a thread of its own, which writes the
 /// copies to `tmp/`. Its methods are called by one thread.
@@ -90,20 +88,11 @@ final class PeerAnswers implements OtherLandings.Asked {
         return readers.stream().flatMap(reader -> reader.parts.stream()).toList();
     }
 
-    /// The batches that came without a copy, after [#await].
-    Stream<Named> names() {
-        return readers.stream().flatMap(reader -> reader.named.stream());
-    }
-
-    /// The nodes that have not given their whole answer, after [#await].
-    List<NodeId> silent() {
-        return readers.stream().filter(reader -> !reader.ended.resultNow()).map(reader -> reader.peer.node()).toList();
-    }
-
     @Override
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        List<String> silent = silent().stream().map(NodeId::toString).toList();
+        List<String> silent = readers.stream().filter(reader -> !reader.ended.resultNow())
+                .map(reader -> reader.peer.node().toString()).toList();
         if (!silent.isEmpty()) {
             warnings.add("the answer may lack the newest rows of storage nodes that do not answer: "
                     + String.join(", ", silent.subList(0, Math.min(silent.size(), MAX_NAMED)))
@@ -188,7 +177,7 @@ final class PeerAnswers implements OtherLandings.Asked {
                 case PeerMessages.WARNING -> warnings.add(OneLine.of(rest));
                 case PeerMessages.BATCHES -> addBatches(PeerMessages.parseBatches(rest));
                 case PeerMessages.BYTES -> write(piece.body());
-                case PeerMessages.COPY -> endCopy(PeerMessages.signalOf(rest));
+                case PeerMessages.COPY -> endCopy(Signal.ofLabel(rest));
                 default -> throw new IllegalArgumentException("its answer has an unknown message");
             }
         }

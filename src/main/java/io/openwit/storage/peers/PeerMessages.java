@@ -17,12 +17,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 
 /// The texts of the `DoGet` between storage nodes. The caller shows the node's secret as its bearer token.
 ///
 /// ```
-/// ticket   copies | names                what is wanted; the other lines are only for `copies`
+/// ticket   copies
 ///          tenants acme globex           missing for all tenants
 ///          logs event_time FROM TO …     for each signal, with the needed nanoseconds of its columns
 ///
@@ -40,7 +39,6 @@ final class PeerMessages {
 
     static final Status QUERY_FAILED = Status.FAILED_PRECONDITION;
 
-    static final String NAMES = "names";
     static final String ALIVE = "alive";
     static final String WARNING = "warning";
     static final String BATCHES = "batches";
@@ -87,7 +85,7 @@ final class PeerMessages {
                 if (words.getFirst().equals(TENANTS)) {
                     visible = new Visible.Only(rest.stream().map(TenantId::new).collect(Collectors.toSet()));
                 } else {
-                    needed.put(signalOf(words.getFirst()), timesOf(rest));
+                    needed.put(Signal.ofLabel(words.getFirst()), timesOf(rest));
                 }
             }
             return new Ticket(needed, visible);
@@ -108,13 +106,6 @@ final class PeerMessages {
 
     static String bearer(String secret) {
         return "Bearer " + secret;
-    }
-
-    static Signal signalOf(String label) {
-        return Stream.of(Signal.values())
-                .filter(signal -> signal.label().equals(label))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("the signal is unknown"));
     }
 
     /// The messages that name these batches, each made when it is needed.

@@ -1,5 +1,6 @@
 package io.openwit.storage.publish;
 
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
@@ -54,8 +55,8 @@ public final class LakeConversion implements Conversion {
 
     private static final Logger LOG = Logger.getLogger(LakeConversion.class.getName());
 
-    /// Each failed publish leaves its uploads as orphans, so the pause after it doubles up to this limit.
-    private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+    /// Each failed publish leaves its uploads as orphans, so the pause after it doubles.
+    private static final Backoff PAUSES = new Backoff(RETRY_AFTER, Duration.ofMinutes(1));
 
     private final Store store;
     private final Lake lake;
@@ -228,8 +229,7 @@ public final class LakeConversion implements Conversion {
 
     @Override
     public Duration pause() {
-        Duration doubled = Conversion.super.pause().multipliedBy(1L << Math.clamp(failedPublishes - 1, 0, 10));
-        return doubled.compareTo(MAX_PAUSE) < 0 ? doubled : MAX_PAUSE;
+        return Duration.ofNanos(PAUSES.pauseNanos(Math.max(0, failedPublishes - 1)));
     }
 
     @Override

@@ -1,8 +1,7 @@
 package io.openwit.storage.publish;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchRanges.Run;
 import io.openwit.storage.files.PublishedBatches;
@@ -11,7 +10,6 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.SoleWriter;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.NodeTable;
-import io.openwit.storage.lake.ledger.PostgresLedger;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -25,12 +23,12 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Keeps this node in touch with the ledger, also while it has nothing to publish, and answers by the claims whether a
-/// batch is stored. Its steps run on the thread `lake-watch`; all other methods are thread-safe.
+/// batch is stored. Its job runs on the thread `lake-watch`; all other methods are thread-safe.
 ///
 /// The name of an endpoint may point to any storage node, so a batch without a claim may have landed on another one.
 /// Each node therefore reports up to which time it has published what it took. A batch is missing only when all running
 /// nodes have passed the time at which this node was first asked for it.
-public final class LakeWatch implements Stepper, PublishedBatches {
+public final class LakeWatch implements PublishedBatches {
     private static final Logger LOG = Logger.getLogger(LakeWatch.class.getName());
 
     private static final Duration REPORT_EVERY = Duration.ofSeconds(2);
@@ -48,7 +46,6 @@ public final class LakeWatch implements Stepper, PublishedBatches {
     private final NodeTable nodes;
     private final LastPublish last;
     private final long startNanos;
-    private final Wakeup wakeup = new Wakeup();
 
     /// For each run, the highest batch that was asked for in vain. Guarded by itself.
     private final Map<Run, Doubt> doubts = new LinkedHashMap<>(16, 0.75f, true) {
@@ -59,17 +56,9 @@ public final class LakeWatch implements Stepper, PublishedBatches {
     };
 
     private Runnable afterReport = () -> {};
-    private long dueNanos;
     private volatile long repair;
 
     private record Doubt(long sequence, long sinceNanos) {}
-
-    /// Empty if the ledger is not in Postgres. Call this before batches land.
-    public static Optional<LakeWatch> of(Store store, Lake lake, LakeConversion conversion) {
-        return lake.ledger() instanceof PostgresLedger ledger
-                ? Optional.of(new LakeWatch(store, lake, new NodeTable(ledger, lake.node()), conversion.last()))
-                : Optional.empty();
-    }
 
     /// For a storage without a lake.
     public static void warnOfFormerLake(Store store) throws IOException {
@@ -80,13 +69,13 @@ public final class LakeWatch implements Stepper, PublishedBatches {
         }
     }
 
-    private LakeWatch(Store store, Lake lake, NodeTable nodes, LastPublish last) {
+    /// Call this before batches land.
+    public LakeWatch(Store store, Lake lake, LakeConversion conversion) {
         this.store = store;
         this.lake = lake;
-        this.nodes = nodes;
-        this.last = last;
+        nodes = new NodeTable(lake.postgres(), lake.node());
+        last = conversion.last();
         startNanos = store.clocks.monotonicNanos();
-        dueNanos = startNanos;
     }
 
     /// Adds work that needs Postgres to each round. Call this before the first step.
@@ -94,18 +83,12 @@ public final class LakeWatch implements Stepper, PublishedBatches {
         afterReport = work;
     }
 
-    @Override
-    public boolean step() {
-        if (store.clocks.monotonicNanos() - dueNanos >= 0 && !store.isStopping()) {
-            round();
-            dueNanos = store.clocks.monotonicNanos() + REPORT_EVERY.toNanos();
-        }
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
+    public Job job() {
+        return Job.every(REPORT_EVERY, store.clocks, () -> {
+            if (!store.isStopping()) {
+                round();
+            }
+        });
     }
 
     /// Reports at once, and raises or clears the alarm of a ledger that is set back.

@@ -5,9 +5,11 @@ import io.grpc.Server;
 import io.grpc.ServerCallHandler;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.net.GrpcPort;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.Store;
 import io.openwit.wire.flight.FlightGet;
 import java.io.IOException;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// The two servers through which storage receives batches: one for other processes, and one for senders in this
 /// process.
 public final class FlightServers {
-    /// Added to `maxBatchBytes` for a message's header and metadata.
+    /// Added to the limit of a batch for a message's header and metadata.
     private static final int MESSAGE_SLACK_BYTES = 1 << 20;
 
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
@@ -63,12 +65,13 @@ public final class FlightServers {
     /// @param landed serves `DoGet`, and checks its callers itself
     public void start(Executor executor, Optional<ServerCallHandler<byte[], FlightGet.Piece>> landed)
             throws IOException {
-        server = GrpcPort.builder(new InetSocketAddress(config.bindHost(), config.port()), service.credentials())
+        HostPort bind = config.get(StorageSettings.STORAGE_BIND);
+        server = GrpcPort.builder(new InetSocketAddress(bind.host(), bind.port()), service.credentials())
                 .executor(executor)
                 .addService(service.definition(landed))
                 .addService(service.definition(lookup))
-                .maxInboundMessageSize(config.maxBatchBytes() + MESSAGE_SLACK_BYTES)
-                .maxConcurrentCallsPerConnection(config.maxStreams())
+                .maxInboundMessageSize(config.limits().batchBytes() + MESSAGE_SLACK_BYTES)
+                .maxConcurrentCallsPerConnection(config.limits().streams())
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .permitKeepAliveWithoutCalls(true)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)

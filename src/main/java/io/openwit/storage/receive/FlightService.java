@@ -107,11 +107,11 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         }
         IncomingStream stream = new IncomingStream(config, call, check, lander, telemetry, streams::remove);
         streams.put(stream, sender.get());
-        if (streams.size() > config.maxStreams()) {
+        if (streams.size() > config.limits().streams()) {
             streams.remove(stream);
             // Not RESOURCE_EXHAUSTED, because senders treat that status as a rejection of the batch.
             call.close(
-                    Status.UNAVAILABLE.withDescription(config.maxStreams() + " streams are open, which is the limit"),
+                    Status.UNAVAILABLE.withDescription(config.limits().streams() + " streams are open, which is the limit"),
                     new Metadata());
             return new ServerCall.Listener<>() {};
         }

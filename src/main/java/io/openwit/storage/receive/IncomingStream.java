@@ -204,9 +204,9 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         encapsulate(message, bytes);
         ByteBuffer old = dictionaries.put(dictionary.id(), bytes.flip());
         dictionaryBytes += bytes.remaining() - (old == null ? 0 : old.remaining());
-        if (dictionaryBytes > config.maxBatchBytes()) {
+        if (dictionaryBytes > config.limits().batchBytes()) {
             throw new MalformedBatchException(
-                    "the dictionaries have " + dictionaryBytes + " bytes, the limit is " + config.maxBatchBytes());
+                    "the dictionaries have " + dictionaryBytes + " bytes, the limit is " + config.limits().batchBytes());
         }
     }
 

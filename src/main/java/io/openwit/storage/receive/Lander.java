@@ -138,7 +138,7 @@ public final class Lander implements Stepper, AutoCloseable {
         lock.lockInterruptibly();
         try {
             // A tenant that waits for Parquet is not in the line yet, so that others can pass it.
-            while (!poisoned() && !catalogue.admits(tenant, config.maxPendingRows())) {
+            while (!poisoned() && !catalogue.admits(tenant, config.limits().pendingRows())) {
                 if (gone.getAsBoolean()) {
                     return false;
                 }
@@ -173,7 +173,7 @@ public final class Lander implements Stepper, AutoCloseable {
     }
 
     private boolean hasRoom(long bytes) {
-        return bytesInFlight == 0 || bytesInFlight + bytes <= config.maxBytesInFlight();
+        return bytesInFlight == 0 || bytesInFlight + bytes <= config.limits().bytesInFlight();
     }
 
     /// Returns bytes reserved by [#awaitRoom], after the batch has been answered or if it is not offered.

@@ -2,6 +2,7 @@ package io.openwit.storage.receive;
 
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandingFile;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
@@ -30,6 +32,8 @@ final class Landings {
 
     private final Store store;
     private final RandomGenerator random;
+    private final long flushNanos;
+    private final int flushRows;
 
     private @Nullable LandingFile open;
     private long number;
@@ -43,6 +47,8 @@ final class Landings {
     Landings(Store store, RandomGenerator random) {
         this.store = store;
         this.random = random;
+        flushNanos = TimeUnit.SECONDS.toNanos(store.config.get(StorageSettings.STORAGE_FLUSH_SECONDS));
+        flushRows = store.config.get(StorageSettings.STORAGE_FLUSH_ROWS);
     }
 
     /// Why this process acknowledges nothing more; empty while the disk works. Thread-safe.
@@ -129,7 +135,7 @@ final class Landings {
     long nanosUntilClose() {
         return open == null
                 ? Long.MAX_VALUE
-                : openedNanos + store.config.flushAfter().toNanos() - store.clocks.monotonicNanos();
+                : openedNanos + flushNanos - store.clocks.monotonicNanos();
     }
 
     /// @param isIdle whether no batch is waiting
@@ -153,13 +159,13 @@ final class Landings {
     }
 
     private Optional<String> reasonToClose(LandingFile file) {
-        if (rows >= store.config.flushRows()) {
+        if (rows >= flushRows) {
             return Optional.of("rows");
         }
         if (batches >= MAX_FILE_BATCHES) {
             return Optional.of("batches");
         }
-        if (file.bytes() >= store.config.flushBytes()) {
+        if (file.bytes() >= store.config.limits().flushBytes()) {
             return Optional.of("bytes");
         }
         if (store.catalogue.isCloseRequested(number)) {

@@ -6,6 +6,7 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.UnpackedLibraries;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetSchema;
@@ -57,7 +58,7 @@ final class Engine implements AutoCloseable {
         long memory = config.sqlMemoryBytes();
         Properties settings = new Properties();
         settings.setProperty("memory_limit", (memory >> 20) + "MiB");
-        settings.setProperty("threads", "" + config.sqlThreads());
+        settings.setProperty("threads", "" + config.get(StorageSettings.STORAGE_SQL_THREADS));
         settings.setProperty("temp_directory", temporary.resolve("spill").toString());
         settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
         settings.setProperty("autoinstall_known_extensions", "false");

@@ -62,7 +62,7 @@ public final class ForeignBatches implements BatchColumn {
             }
         } catch (SQLException e) {
             throw new IOException(
-                    "a file of another engine cannot be read: " + OneLine.of(String.valueOf(e.getMessage())), e);
+                    "a file of another engine cannot be read: " + OneLine.of(e), e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
@@ -40,8 +41,9 @@ public final class LakeReader {
         this.copies = copies;
         scan = new LakeScan(lake, threads, store.clocks);
         cache = new LakeCache(
-                lake, store.layout.disk(), store.layout.temporary().resolve("lake"),
-                store.config.retention().reserveBytes(), threads, store.clocks, store.telemetry.metrics());
+                lake.objects(), store.layout.disk(), store.layout.temporary().resolve("lake"),
+                lake.config().get(LakeSettings.LAKE_QUERY_CACHE), store.config.retention().reserveBytes(), threads,
+                store.clocks, store.telemetry.metrics());
     }
 
     public LakeCache cache() {

@@ -86,7 +86,7 @@ final class LakeSnapshot implements QuerySources {
             LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
             // The reason can name hosts, and files of other tenants.
             throw new QueryFailedException(FAILED, "the lake cannot be read: " + (visible instanceof Visible.All
-                    ? OneLine.of(String.valueOf(e.getMessage()))
+                    ? OneLine.of(e)
                     : "Postgres, the catalog or the warehouse fails; the log of the node says why"), e);
         } finally {
             if (!isFilled) {

@@ -13,6 +13,7 @@ import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.sql.QueryFailedException.Reason;
@@ -77,24 +78,18 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private Optional<String> loadFailure = Optional.empty();
 
     /// @param lake has the rows in place of the Parquet files of the store
-    public SqlStore(
-            Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator,
-            Thread.Builder.OfPlatform threads) {
+    public SqlStore(Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator) {
         this.lake = lake;
         this.store = store;
         this.copies = copies;
         this.config = store.config;
         this.clocks = store.clocks;
         this.allocator = allocator;
-        this.slots = new Semaphore(config.maxQueries());
-        this.threads = new QueryThreads(threads);
+        this.slots = new Semaphore(config.limits().queries());
+        this.threads = new QueryThreads(Thread.ofPlatform());
         metrics = store.telemetry.metrics();
         Stream.concat(Stream.of(OK, ABORTED), Stream.of(Reason.values()).map(SqlStore::label))
                 .forEach(metrics.queries::initLabelValues);
-    }
-
-    public Optional<LakeReader> lake() {
-        return lake;
     }
 
     /// Copies the landed rows for the query of another storage node. The caller closes the result.
@@ -219,7 +214,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new QueryFailedException(BUSY, config.maxQueries() + " queries are already running; try again later");
+        throw new QueryFailedException(BUSY, config.limits().queries() + " queries are already running; try again later");
     }
 
     private Engine current() throws QueryFailedException {
@@ -257,11 +252,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                     sink.warning(String.join("; and ", warnings));
                 }
                 ResultRows rows = new ResultRows(allocator, result, query.localTimes());
-                long left = config.maxQueryRows();
-                left -= rows.copyTo(sink, left, () -> clocks.monotonicNanos() > deadline);
-                if (left < 0) {
-                    throw new QueryFailedException(
-                            TOO_LARGE, "the result has more than " + config.maxQueryRows() + " rows; use LIMIT");
+                long most = config.get(StorageSettings.STORAGE_SQL_ROWS);
+                if (rows.copyTo(sink, most, () -> clocks.monotonicNanos() > deadline) > most) {
+                    throw new QueryFailedException(TOO_LARGE, "the result has more than " + most + " rows; use LIMIT");
                 }
             }
         }
@@ -311,7 +304,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         if (engine != lost || closed) {
             return;
         }
-        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(String.valueOf(cause.getMessage())));
+        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(cause));
         try {
             engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
             lost.close();

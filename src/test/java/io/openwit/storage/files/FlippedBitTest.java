@@ -13,8 +13,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.receive.Lander;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wire.flight.SenderEpoch;
@@ -47,8 +46,8 @@ class FlippedBitTest {
     private static final int SAMPLES = Integer.getInteger("simulation.samples", 250);
 
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-    private final StorageConfig config =
-            RunningStorage.config(SteppedStore.ROOT).withRetention(RetentionConfig.ofDays(30));
+    private final StorageSetup config =
+            RunningStorage.config(SteppedStore.ROOT).withRetention(StorageSetup.days(30));
     private final long seed = Long.getLong("simulation.seed", Effort.SEED);
     private final Random random = new Random(seed);
 

@@ -11,8 +11,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.maintenance.Compaction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,7 +28,7 @@ class GapsTest {
     private static final Rows NEXT_DAY = new Rows(2, "acme", SealedLogs.MIDNIGHT + DAY, 1);
 
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + DAY);
-    private StorageConfig config = RunningStorage.eager(SteppedStore.ROOT);
+    private StorageSetup config = RunningStorage.eager(SteppedStore.ROOT);
     private SimulatedDisk disk = new SimulatedDisk(1);
     private SteppedStore process;
 
@@ -113,7 +112,7 @@ class GapsTest {
 
     @Test
     void retentionDropsDaysAndTheirGapsOnAFullDisk() throws Exception {
-        config = config.withRetention(RetentionConfig.ofDays(2));
+        config = config.withRetention(StorageSetup.days(2));
         restart();
         List<Path> files = store(FIRST, new Rows(3, "acme", SealedLogs.MIDNIGHT, 1), NEXT_DAY);
         keepAfter(Duration.ofMinutes(11));

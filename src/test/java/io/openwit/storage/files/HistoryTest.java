@@ -15,7 +15,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.receive.Lander;
@@ -38,7 +38,7 @@ class HistoryTest {
     private static final int YEAR = 365;
 
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + YEAR * DAY);
-    private final StorageConfig config = RunningStorage.eager(SteppedStore.ROOT);
+    private final StorageSetup config = RunningStorage.eager(SteppedStore.ROOT);
     private final List<Path> opened = new ArrayList<>();
 
     private static Rows ofDay(int day) {

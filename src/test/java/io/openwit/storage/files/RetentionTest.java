@@ -18,7 +18,7 @@ import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.RetentionConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ class RetentionTest {
 
     private RunningStorage start(int days) throws IOException {
         return new RunningStorage(
-                RunningStorage.eager(dir).withRetention(RetentionConfig.ofDays(days)), Optional.empty(), clocks);
+                RunningStorage.eager(dir).withRetention(StorageSetup.days(days)), Optional.empty(), clocks);
     }
 
     /// Sends one batch per day: batch 1 for the first day, and so on.

@@ -14,10 +14,9 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.StoredParquet;
-import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.config.StorageConfig.Limits;
 import io.openwit.storage.parquet.WrittenRows;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wire.otlp.Reading;
@@ -33,7 +32,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,30 +41,15 @@ class StorageLimitsTest {
     @TempDir
     Path dir;
 
-    private StorageConfig tight() {
+    private StorageSetup tight() {
         return tight(2 * (10 + LandedBatch.EXTRA_ROWS));
     }
 
-    private StorageConfig tight(int maxPendingRows) {
-        return new StorageConfig(
-                dir,
-                "127.0.0.1",
-                0,
-                Duration.ofHours(1),
-                10,
-                1 << 20,
-                maxPendingRows,
-                1 << 20,
-                2,
-                1 << 20,
-                256L << 20,
-                1,
-                Duration.ofSeconds(10),
-                1000,
-                1,
-                RetentionConfig.ofDays(0),
-                Optional.empty(),
-                new PeerConfig("127.0.0.1", 0, Optional.empty(), PeerConfig.SILENCE));
+    private StorageSetup tight(int maxPendingRows) {
+        return RunningStorage.config(dir)
+                .withFlush(Duration.ofHours(1), 10)
+                .withSql(256L << 20, 1, Duration.ofSeconds(10), 1000)
+                .withLimits(new Limits(1 << 20, maxPendingRows, 1 << 20, 2, 1 << 20, 1));
     }
 
     @Test
@@ -122,7 +105,7 @@ class StorageLimitsTest {
         // Only the nightly size exceeds the memory. In a build, ExtremeRowsTest does that with fewer, larger rows.
         int batches = Effort.of(50, 1_000);
         int rows = 300;
-        StorageConfig config = RunningStorage.config(dir).withSql(128L << 20, 2, Duration.ofMinutes(2), 10);
+        StorageSetup config = RunningStorage.config(dir).withSql(128L << 20, 2, Duration.ofMinutes(2), 10);
         OtlpGenerator spans = new OtlpGenerator("landed", 7, SealedLogs.MIDNIGHT, 1_000);
         try (RunningStorage storage = RunningStorage.start(config);
                 RawPut put = storage.put().schema(Signal.TRACES)) {

@@ -21,6 +21,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.parquet.WrittenRows;
 import java.io.IOException;
@@ -30,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.stream.StreamSupport;
 import org.apache.iceberg.Schema;
@@ -202,9 +202,10 @@ class RestCatalogTest {
     }
 
     private Lake node(String name, Map<String, String> properties) {
-        LakeConfig config = new LakeConfig(
-                ObjectUrl.of(dir.resolve("rest")), "openwit", Duration.ofSeconds(1), 1 << 20, Optional.of(address()),
-                properties);
+        List<String> sets = new ArrayList<>(List.of("lake.warehouse=" + ObjectUrl.of(dir.resolve("rest")),
+                "lake.commit_seconds=1", "lake.query_cache_bytes=1MiB", "lake.catalog.uri=" + address()));
+        properties.forEach((key, value) -> sets.add("lake.catalog.properties." + key + "='" + value + "'"));
+        LakeConfig config = new LakeConfig(StorageSetup.keys(sets));
         opened.add(Lake.open(new NodeId(name), config, jdbc.lake.objects(), jdbc.database, RunningStorage.CLOCKS));
         return opened.getLast();
     }

@@ -15,7 +15,7 @@ import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public final class TestLake implements AutoCloseable {
     private final BucketConfig buckets;
 
     public static TestLake inDirectory(Path warehouse) throws MetastoreConfigException {
-        return new TestLake(LakeConfig.of(ObjectUrl.of(warehouse)), noBuckets(warehouse));
+        return new TestLake(StorageSetup.lake(ObjectUrl.of(warehouse)), noBuckets(warehouse));
     }
 
     /// A store for `file:` URLs.
@@ -55,7 +55,7 @@ public final class TestLake implements AutoCloseable {
     }
 
     public static TestLake inBucket() throws IOException, InterruptedException, MetastoreConfigException {
-        return new TestLake(LakeConfig.of(SharedS3.get().newDirectory()), SharedS3.get().config());
+        return new TestLake(StorageSetup.lake(SharedS3.get().newDirectory()), SharedS3.get().config());
     }
 
     public TestLake(LakeConfig config, BucketConfig buckets) throws MetastoreConfigException {
@@ -74,7 +74,7 @@ public final class TestLake implements AutoCloseable {
     }
 
     /// Starts a storage whose lander runs. The caller closes it.
-    public RunningStorage storage(String node, StorageConfig storage) throws IOException {
+    public RunningStorage storage(String node, StorageSetup storage) throws IOException {
         return new RunningStorage(
                 new FileDisk(), storage, Optional.of(telemetry -> open(node, telemetry)), Optional.empty(),
                 RunningStorage.CLOCKS);

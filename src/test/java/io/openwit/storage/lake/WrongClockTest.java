@@ -66,7 +66,7 @@ class WrongClockTest {
 
     @Test
     void futureTimesInTheLedgerHoldNothingUp() throws IOException {
-        PostgresLedger ledger = (PostgresLedger) lake.lake.ledger();
+        PostgresLedger ledger = lake.lake.postgres();
         PeerTable peers = lake.lake.queries().peers();
         NodeTable own = new NodeTable(ledger, new NodeId("own"));
         ledger.lease("killed", Committer.LEASE);

@@ -14,7 +14,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.ExpectedFiles;
 import io.openwit.storage.files.LandedFile;
@@ -284,7 +284,7 @@ class CompactionTest {
 
     @Test
     void aQueryHoldsUpNeitherMergesNorTheDeletionOfFilesThatItDoesNotRead() throws Exception {
-        StorageConfig patient = RunningStorage.eager(dir).withSql(256L << 20, 2, Duration.ofDays(1), 10_000);
+        StorageSetup patient = RunningStorage.eager(dir).withSql(256L << 20, 2, Duration.ofDays(1), 10_000);
         try (RunningStorage storage = new RunningStorage(patient, Optional.empty(), clocks)) {
             put(storage, "acme", 1, Compaction.ENOUGH);
             put(storage, "other", 101, 100 + Compaction.ENOUGH);

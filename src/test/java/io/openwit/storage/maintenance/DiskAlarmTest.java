@@ -8,6 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
 import java.time.Duration;
 import java.util.HashMap;
@@ -69,7 +70,7 @@ class DiskAlarmTest {
 
     @Test
     void steadyGrowthRaisesTheAlarmAWeekAheadAndALargerVolumeEndsIt() {
-        start(240 * GB, RetentionConfig.ofDays(0));
+        start(240 * GB, StorageSetup.days(0));
 
         run(70, GB);
         assertThat(isRaised()).isFalse();
@@ -96,7 +97,7 @@ class DiskAlarmTest {
 
     @Test
     void aLargeVolumeThatOtherProgramsFillRaisesNoAlarm() {
-        start(10_000 * GB, RetentionConfig.ofDays(0));
+        start(10_000 * GB, StorageSetup.days(0));
 
         for (int hour = 0; hour < 99; hour++) {
             ofOthers += 100 * GB;
@@ -108,7 +109,7 @@ class DiskAlarmTest {
 
     @Test
     void aBurstRaisesNoAlarmButALastingFloodDoes() {
-        start(400 * GB, RetentionConfig.ofDays(0));
+        start(400 * GB, StorageSetup.days(0));
         run(2, 30 * GB);
         run(30, GB / 10);
         assertThat(changes).isZero();
@@ -120,7 +121,7 @@ class DiskAlarmTest {
 
     @Test
     void roomThatIsTakenForAMomentRaisesNoAlarm() {
-        start(100 * GB, RetentionConfig.ofDays(0));
+        start(100 * GB, StorageSetup.days(0));
         stored.put(BIG, 50 * GB);
 
         ofOthers = 49 * GB;

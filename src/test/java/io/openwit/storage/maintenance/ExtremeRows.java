@@ -11,7 +11,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.Visible;
@@ -82,7 +82,7 @@ final class ExtremeRows {
     }
 
     private void run(Path home) throws Exception {
-        StorageConfig config = RunningStorage.config(home)
+        StorageSetup config = RunningStorage.config(home)
                 .withFlush(Duration.ofSeconds(1), 1_000_000)
                 .withSql(192L << 20, 2, Duration.ofMinutes(5), 1_000_000);
         try (RunningStorage storage = new RunningStorage(config, Optional.empty(), clocks)) {

@@ -12,7 +12,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ class ManyTenantsTest {
             .toList();
 
     private RunningStorage start() throws IOException {
-        StorageConfig config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), TENANTS * ROWS);
+        StorageSetup config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), TENANTS * ROWS);
         return new RunningStorage(disk, config, Optional.empty(), clocks);
     }
 

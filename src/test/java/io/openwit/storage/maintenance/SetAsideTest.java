@@ -14,7 +14,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.receive.Lander;
@@ -43,7 +43,7 @@ class SetAsideTest {
     private static final Rows OTHER = new Rows(2, "other", SealedLogs.MIDNIGHT, 1);
 
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-    private final StorageConfig config = RunningStorage.eager(SteppedStore.ROOT);
+    private final StorageSetup config = RunningStorage.eager(SteppedStore.ROOT);
     private SimulatedDisk disk = new SimulatedDisk(1);
     private SteppedStore process;
 

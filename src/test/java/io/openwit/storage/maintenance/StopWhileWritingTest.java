@@ -10,7 +10,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class StopWhileWritingTest {
 
     @Test
     void theFileIsGivenUpAndMadeAfterTheNextStart() throws Exception {
-        StorageConfig config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), BATCHES * ROWS);
+        StorageSetup config = RunningStorage.config(dir).withFlush(Duration.ofHours(1), BATCHES * ROWS);
         WatchedDisk disk = new WatchedDisk();
         try (RunningStorage storage = new RunningStorage(disk, config, Optional.empty(), RunningStorage.CLOCKS);
                 RawPut put = storage.put().schema(Signal.LOGS)) {

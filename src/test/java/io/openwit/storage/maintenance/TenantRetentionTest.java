@@ -13,6 +13,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.KnownBatches;
@@ -48,7 +49,7 @@ class TenantRetentionTest {
 
     @BeforeEach
     void startWithoutRetention() throws IOException {
-        restart(RetentionConfig.ofDays(0));
+        restart(StorageSetup.days(0));
     }
 
     private void restart(RetentionConfig retention) throws IOException {

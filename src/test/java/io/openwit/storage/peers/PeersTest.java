@@ -6,7 +6,6 @@ import static io.openwit.storage.sql.QueriedLake.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
@@ -17,8 +16,8 @@ import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageNodeTest;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
@@ -34,7 +33,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,14 +63,9 @@ class PeersTest {
         RunningStorage s1 = nodes.start("s1");
         RunningStorage s2 = nodes.start("s2");
         put(s2, "n1", 1);
-        BatchId origin = BatchId.parse("gateway-5e0f93aa-3-1");
-        Set<BatchId> names = Set.of(origin, BatchId.parse("n1-5e0f93aa-3-2"));
-        Peers peers = s1.node.peers().orElseThrow();
-        assertThat(peers.landedAnywhere(names)).isEqualTo(new Peers.Found(Set.of(origin), List.of()));
 
         nodes.stop(s2);
         assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s2");
-        assertThat(peers.landedAnywhere(names).silent()).containsExactly(new NodeId("s2"));
 
         s2 = nodes.start("s2");
         assertThat(countAndWarning(s1)).isEqualTo("" + ROWS);
@@ -100,16 +93,16 @@ class PeersTest {
 
     @Test
     void onlyTheSecretOpensTheLandedRows() throws Exception {
-        StorageConfig config = nodes.config("s1");
+        StorageSetup config = nodes.config("s1");
         nodes.start("s1", config, Optional.of("token-of-a-sender"::equals));
         Peer announced = table.all().getFirst();
 
-        try (PeerCall call = new PeerCall(announced, config.peers(), PeerMessages.NAMES)) {
+        try (PeerCall call = new PeerCall(announced, config.peers(), "copies")) {
             assertThat(call.next()).isEmpty();
         }
         for (String wrong : List.of("token-of-a-sender", "")) {
             Peer peer = new Peer(announced.node(), announced.host(), announced.port(), false, wrong);
-            try (PeerCall call = new PeerCall(peer, config.peers(), PeerMessages.NAMES)) {
+            try (PeerCall call = new PeerCall(peer, config.peers(), "copies")) {
                 assertThatThrownBy(call::next).hasMessageStartingWith("UNAUTHENTICATED");
             }
         }

@@ -41,7 +41,7 @@ class LanderTest {
     private Store store;
 
     private Lander lander() throws IOException {
-        store = Store.open(new FileDisk(), RunningStorage.config(dir), RunningStorage.CLOCKS, telemetry);
+        store = Store.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
         return new Lander(store, new Random(3));
     }
 
@@ -122,7 +122,7 @@ class LanderTest {
     void aTenantGetsRoomBeforeTheFloodOfAnother() throws Exception {
         List<String> order = Collections.synchronizedList(new ArrayList<>());
         List<Thread> streams = new ArrayList<>();
-        long all = RunningStorage.config(dir).maxBytesInFlight();
+        long all = store.config.limits().bytesInFlight();
         try (Lander lander = lander()) {
             lander.awaitRoom(new TenantId("flood"), all, () -> false);
             for (int i = 0; i < 20; i++) {

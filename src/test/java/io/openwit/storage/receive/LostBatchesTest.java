@@ -10,8 +10,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,10 +47,10 @@ class LostBatchesTest {
     }
 
     /// The first kept day is long ago, so retention may have dropped some days.
-    private static StorageConfig withRetention(Path home) throws IOException {
+    private static StorageSetup withRetention(Path home) throws IOException {
         Files.createDirectories(home);
         Files.writeString(home.resolve("retention"), "openwit retention 1\n2000-01-01\n");
-        return RunningStorage.eager(home).withRetention(RetentionConfig.ofDays(36_500));
+        return RunningStorage.eager(home).withRetention(StorageSetup.days(36_500));
     }
 
     @Test
@@ -65,7 +64,7 @@ class LostBatchesTest {
     @Test
     void aSenderIsToldWhichBatchesAreMissingUnlessTheirDayIsNotKept() throws Exception {
         try (RunningStorage storage =
-                RunningStorage.start(RunningStorage.config(dir).withRetention(RetentionConfig.ofDays(36_500)))) {
+                RunningStorage.start(RunningStorage.config(dir).withRetention(StorageSetup.days(36_500)))) {
             put(storage, 1, 0);
 
             assertThat(storage.missing(LocalDate.of(2026, 1, 1), id(1), id(2))).containsExactly(id(2));

@@ -7,7 +7,7 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ class SharedSendersTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = Store.open(new FileDisk(), StorageConfig.of(directory, "127.0.0.1", 0), clocks, telemetry);
+        store = Store.open(new FileDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks, telemetry);
     }
 
     @AfterEach

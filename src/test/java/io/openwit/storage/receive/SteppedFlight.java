@@ -14,7 +14,7 @@ public final class SteppedFlight {
 
     public static ServerCallHandler<PutMessage, byte[]> of(SteppedStore process) throws IOException {
         Store store = process.store;
-        BatchCheck check = new BatchCheck(new RootAllocator(), store.config.maxBatchBytes());
+        BatchCheck check = new BatchCheck(new RootAllocator(), store.config.limits().batchBytes());
         SharedSenders shared = new SharedSenders(store.layout, store.quarantine, store.clocks);
         return new FlightService(store.config, Optional.empty(), 1, check, process.lander, shared, store.telemetry);
     }

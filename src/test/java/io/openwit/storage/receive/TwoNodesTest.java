@@ -29,7 +29,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
@@ -98,7 +98,7 @@ class TwoNodesTest {
     @Test
     void aBatchFromTwoNodesIsStoredOnceWhicheverCopyComesFirst() throws Exception {
         for (Between between : Between.values()) {
-            StorageConfig config = RunningStorage.eager(dir.resolve(between.name()));
+            StorageSetup config = RunningStorage.eager(dir.resolve(between.name()));
             RunningStorage storage = RunningStorage.start(config);
             try {
                 put(storage, metadata("n1", 1, ROWS, 0), ROWS, "a");
@@ -157,7 +157,7 @@ class TwoNodesTest {
     /// The sender of the second copy names it as stored.
     @Test
     void theSecondCopyIsNotMissed() throws Exception {
-        StorageConfig config = RunningStorage.eager(dir);
+        StorageSetup config = RunningStorage.eager(dir);
         try (RunningStorage storage = RunningStorage.start(config)) {
             put(storage, metadata("n1", 1, ROWS, 0), ROWS, "a");
             put(storage, metadata("n2", 1, ROWS, 0), ROWS, "a");
@@ -220,7 +220,7 @@ class TwoNodesTest {
             Random random = new Random(seed);
             Path home = dir.resolve("seed-" + seed);
             TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-            StorageConfig config = RunningStorage.eager(home.resolve("storage"));
+            StorageSetup config = RunningStorage.eager(home.resolve("storage"));
             RunningStorage storage = new RunningStorage(config, Optional.empty(), clocks);
             try (Node first = new Node(home, "n1", storage);
                     Node second = new Node(home, "n2", storage)) {

@@ -77,7 +77,7 @@ class EngineTest {
 
     private Engine open() throws Exception {
         Path temporary = Files.createDirectories(dir.resolve("tmp"));
-        return Engine.open(RunningStorage.config(dir), dir, temporary);
+        return Engine.open(RunningStorage.config(dir).read(), dir, temporary);
     }
 
     /// The last column of the first row.

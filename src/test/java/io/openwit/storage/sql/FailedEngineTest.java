@@ -20,10 +20,10 @@ class FailedEngineTest {
     @Test
     void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        try (Store store = Store.open(new FileDisk(), RunningStorage.config(dir), RunningStorage.CLOCKS, telemetry);
+        try (Store store = Store.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 LandedCopies copies = new LandedCopies(store);
                 RootAllocator allocator = new RootAllocator();
-                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
+                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator)) {
             Path obstacle = Files.createDirectory(dir.resolve("tmp/shape.parquet"));
 
             assertThatThrownBy(sql::openEngine).isInstanceOf(IOException.class);

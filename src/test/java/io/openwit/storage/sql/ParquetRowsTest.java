@@ -56,7 +56,7 @@ class ParquetRowsTest {
             OLD.add(file(query, one, "old", false, day));
         }
         Path temporary = Files.createDirectories(dir.resolve("tmp"));
-        engine = Engine.open(RunningStorage.config(dir), dir, temporary);
+        engine = Engine.open(RunningStorage.config(dir).read(), dir, temporary);
     }
 
     private static Path file(String query, Path like, String node, boolean zoned, int day) throws Exception {

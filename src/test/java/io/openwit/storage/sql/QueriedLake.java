@@ -12,8 +12,8 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
@@ -91,7 +91,7 @@ public final class QueriedLake implements AutoCloseable {
     }
 
     /// A node that waits long for the others, because the machine may be busy.
-    public StorageConfig config(String node) {
+    public StorageSetup config(String node) {
         return RunningStorage.eager(dir.resolve(node))
                 .withSql(256L << 20, 2, Duration.ofMinutes(2), 10_000)
                 .withPeers(new PeerConfig("127.0.0.1", 0, Optional.empty(), Duration.ofMinutes(1)));
@@ -101,7 +101,7 @@ public final class QueriedLake implements AutoCloseable {
         return start(node, config(node), Optional.empty());
     }
 
-    public RunningStorage start(String node, StorageConfig config, Optional<Predicate<String>> tokens)
+    public RunningStorage start(String node, StorageSetup config, Optional<Predicate<String>> tokens)
             throws IOException {
         running.add(new RunningStorage(
                 new FileDisk(), config, Optional.of(telemetry -> open(node, telemetry)), tokens,
@@ -132,7 +132,7 @@ public final class QueriedLake implements AutoCloseable {
             }
             return result;
         });
-        return new Lake(plain.node(), plain.config(), objects, plain.ledger(), queries, plain.tables());
+        return new Lake(plain.node(), plain.config(), objects, plain.ledger(), queries, plain.postgres(), plain.tables());
     }
 
     private static <T> T around(Class<T> type, T target, Around around) {

@@ -13,7 +13,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -441,7 +441,7 @@ class SqlGuardTest {
                         QueryFailedException.class, e -> assertThat(e.reason()).isEqualTo(Reason.TOO_LARGE))
                 .hasMessageContaining("10000 rows");
         assertThat(storage.json("select * from range(10000)")).endsWith("{\"range\":9999}\n]\n");
-        StorageConfig hasty =
+        StorageSetup hasty =
                 RunningStorage.config(other).withSql(256L << 20, 2, Duration.ofSeconds(1), 1_000_000_000);
         try (RunningStorage quick = RunningStorage.start(hasty)) {
             for (String sql : new String[] {

@@ -9,7 +9,7 @@ import io.openwit.storage.files.BatchRanges.Run;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.Store;
-import io.openwit.storage.lake.ledger.ErasingLedger;
+import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ public final class ErasedRows implements RowRemoval.Choice {
     }
 
     /// Call this when the lander takes no more batches of the tenant.
-    static ErasedRows open(Cuts order, Erased erased, Store store, ErasingLedger ledger) throws IOException {
+    static ErasedRows open(Cuts order, Erased erased, Store store, PostgresLedger ledger) throws IOException {
         Path directory = store.layout.root().resolve(KIND);
         Path file = directory.resolve(order.tenant.value());
         Optional<Limits> saved = store.quarantine.readOrKeep(

@@ -4,8 +4,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.ledger.ErasingLedger;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,9 +31,9 @@ public final class LakeErasure {
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
     /// @param maxQueued see [#MAX_QUEUED]
-    public record Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers, int maxQueued) {
-        public Parts(Rewriter rewriter, ErasingLedger ledger, List<WatchedSteps> copiers) {
-            this(rewriter, ledger, copiers, MAX_QUEUED);
+    public record Parts(Rewriter rewriter, Store store, List<WatchedSteps> copiers, int maxQueued) {
+        public Parts(Rewriter rewriter, Store store, List<WatchedSteps> copiers) {
+            this(rewriter, store, copiers, MAX_QUEUED);
         }
 
         /// The files that may have rows of the tenant, in words; empty if there are none. Reads no data file.
@@ -61,7 +61,7 @@ public final class LakeErasure {
         // The WAL of this process has no later batch while the tenant is paused, but a lost one may have had higher
         // epochs than the cut.
         this(parts, ErasedRows.open(
-                order.without(parts.rewriter.lake.node()), erased, parts.rewriter.store, parts.ledger));
+                order.without(parts.rewriter.lake.node()), erased, parts.store, parts.rewriter.lake.postgres()));
     }
 
     public LakeErasure(Parts parts, ErasedRows rows) {
@@ -74,7 +74,7 @@ public final class LakeErasure {
     /// @return what the erasure waits for; empty when it is complete
     /// @throws IOException also if the operator must act. The other tables have had their turns
     public Optional<String> advance() throws IOException {
-        Clocks clocks = parts.rewriter.store.clocks;
+        Clocks clocks = parts.rewriter.clocks;
         List<IOException> failures = new ArrayList<>();
         for (TableErasure table : tables) {
             long end = clocks.monotonicNanos() + MAX_TURN.toNanos();

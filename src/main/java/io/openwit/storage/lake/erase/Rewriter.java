@@ -3,9 +3,11 @@ package io.openwit.storage.lake.erase;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
@@ -54,7 +56,9 @@ public final class Rewriter {
     private static final int COPY_BYTES = 256 << 10;
 
     final Lake lake;
-    final Store store;
+    final Clocks clocks;
+    final Alarms alarms;
+    private final Store store;
 
     private final Committer committer;
     private final RowRemoval foreign;
@@ -93,6 +97,8 @@ public final class Rewriter {
         this.store = store;
         this.foreign = foreign;
         this.random = random;
+        clocks = store.clocks;
+        alarms = store.telemetry.alarms();
         metrics = store.telemetry.metrics().lake;
     }
 

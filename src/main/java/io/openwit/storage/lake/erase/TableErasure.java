@@ -11,7 +11,6 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.erase.Rewriter.Live;
 import io.openwit.storage.lake.erase.Rewriter.Result;
-import io.openwit.storage.lake.ledger.ErasingLedger;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -61,7 +60,6 @@ final class TableErasure {
     }
 
     private final Rewriter rewriter;
-    private final ErasingLedger ledger;
     private final List<WatchedSteps> copiers;
     private final Signal signal;
     private final ErasedRows rows;
@@ -88,7 +86,6 @@ final class TableErasure {
 
     TableErasure(LakeErasure.Parts parts, Signal signal, ErasedRows rows) {
         rewriter = parts.rewriter();
-        ledger = parts.ledger();
         copiers = parts.copiers();
         this.signal = signal;
         this.rows = rows;
@@ -267,7 +264,7 @@ final class TableErasure {
         Matcher day = DAY.matcher(url.key());
         if (id.isPresent() && day.find()) {
             // Another node may be about to publish the file. It then begins again, and leaves this batch out.
-            ledger.bar(id.get(), LocalDate.parse(day.group(1)));
+            rewriter.lake.postgres().bar(id.get(), LocalDate.parse(day.group(1)));
         }
         return batch.isPresent();
     }
@@ -278,7 +275,7 @@ final class TableErasure {
         if (object.bytes() == 0 || format == null || !format.isSplittable()) {
             return false;
         }
-        Instant now = Instant.ofEpochSecond(0, rewriter.store.clocks.wallNanos());
+        Instant now = Instant.ofEpochSecond(0, rewriter.clocks.wallNanos());
         if (format != FileFormat.PARQUET || object.modified().isAfter(now.minus(MAX_WRITE))) {
             throw new IOException(finding.getMessage() + "; delete it if no engine needs it", finding);
         }

@@ -4,7 +4,6 @@ import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -62,7 +61,6 @@ public final class TenantDays implements Stepper {
     private final BooleanSupplier holdsLease;
     private final Supplier<DroppedDays> dropped;
     private final int maxQueued;
-    private final Wakeup wakeup = new Wakeup();
 
     /// What each table is known to have applied.
     private final Map<Signal, DroppedDays> applied = new EnumMap<>(Signal.class);
@@ -126,11 +124,11 @@ public final class TenantDays implements Stepper {
 
     @Override
     public boolean step() {
-        Alarms alarms = rewriter.store.telemetry.alarms();
+        Alarms alarms = rewriter.alarms;
         // Size limits are those of one disk, and do not apply to the lake.
         DroppedDays all = dropped.get();
         DroppedDays wanted = new DroppedDays(all.today(), all.days(), Map.of());
-        long now = rewriter.store.clocks.monotonicNanos();
+        long now = rewriter.clocks.monotonicNanos();
         for (Signal signal : Signal.values()) {
             String key = ALARM_KEY + signal.label();
             if (!holdsLease.getAsBoolean() || !hasShorter(wanted.days()) || wanted.equals(applied.get(signal))) {
@@ -147,11 +145,6 @@ public final class TenantDays implements Stepper {
             }
         }
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 
     private static boolean hasShorter(RetentionDays days) {

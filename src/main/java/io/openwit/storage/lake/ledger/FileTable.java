@@ -2,8 +2,9 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.lake.ledger.Ledger.Backlog;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.lake.ledger.Ledger.Entry;
+import io.openwit.storage.lake.ledger.Ledger.FilesAbove;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -39,22 +40,17 @@ final class FileTable {
     }
 
     void add(long number, List<LakeFile> files) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("""
+        Sql.batch(connection, """
                 insert into openwit_lake_files (signal, number, url, day, bucket, bytes, rows, bounds)
-                values (?, ?, ?, ?, ?, ?, ?, ?)""")) {
-            for (LakeFile file : files) {
-                LakePartition partition = file.partition();
-                Statements.bind(insert, partition.signal().label(), number, file.url().toString(), partition.day(),
-                        partition.bucket(), file.bytes(), file.rows(), file.encodedBounds());
-                insert.addBatch();
-            }
-            insert.executeBatch();
-        }
+                values (?, ?, ?, ?, ?, ?, ?, ?)""", files,
+                file -> List.of(file.partition().signal().label(), number, file.url().toString(),
+                        file.partition().day(), file.partition().bucket(), file.bytes(), file.rows(),
+                        file.encodedBounds()));
     }
 
-    Backlog above(Signal signal, long mark, int maxNumbers) throws SQLException {
+    FilesAbove above(Signal signal, long mark, int maxNumbers) throws SQLException {
         try (PreparedStatement select = connection.prepareStatement(ABOVE)) {
-            Statements.bind(select, signal.label(), signal.label(), signal.label(), mark, maxNumbers);
+            Sql.bind(select, signal.label(), signal.label(), signal.label(), mark, maxNumbers);
             List<Entry> entries = new ArrayList<>();
             long newest = 0;
             long pruned = 0;
@@ -67,7 +63,7 @@ final class FileTable {
                     }
                 }
             }
-            return new Backlog(entries, newest, pruned);
+            return new FilesAbove(entries, newest, pruned);
         }
     }
 
@@ -81,11 +77,13 @@ final class FileTable {
     }
 
     /// A commit in the future was dated by a clock that was ahead, so it is dated again.
-    void prune(Signal signal, long mark, Duration keep) throws SQLException {
-        Statements.update(connection, """
+    ///
+    /// @return 1 if files were forgotten, and otherwise 0
+    int prune(Signal signal, long mark, Duration keep) throws SQLException {
+        Sql.of(connection, """
                 update openwit_lake_files set committed_at = clock_timestamp()
                 where signal = ? and number <= ? and (committed_at is null or committed_at > clock_timestamp())""",
-                signal.label(), mark);
-        Statements.update(connection, PRUNE, signal.label(), mark, keep.toMillis());
+                signal.label(), mark).update();
+        return Sql.of(connection, PRUNE, signal.label(), mark, keep.toMillis()).update();
     }
 }

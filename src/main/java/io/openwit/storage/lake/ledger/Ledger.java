@@ -33,7 +33,7 @@ public interface Ledger {
     /// @param entries in the order of their numbers; all files of a number, or none
     /// @param newest the number of the last publish of any signal
     /// @param pruned files up to this number are no longer listed
-    record Backlog(List<Entry> entries, long newest, long pruned) {}
+    record FilesAbove(List<Entry> entries, long newest, long pruned) {}
 
     /// Those of the names that are claimed, on any day.
     ///
@@ -48,7 +48,7 @@ public interface Ledger {
 
     /// @param maxNumbers limits the publishes whose files are listed
     /// @throws LakeSetBackException the ledger is known to be set back
-    Backlog above(Signal signal, long mark, int maxNumbers) throws IOException;
+    FilesAbove above(Signal signal, long mark, int maxNumbers) throws IOException;
 
     /// Notes that the table has the files up to the mark, and forgets those that it has had for this long.
     void prune(Signal signal, long mark, Duration keep) throws IOException;

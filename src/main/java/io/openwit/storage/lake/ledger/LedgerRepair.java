@@ -1,18 +1,13 @@
 package io.openwit.storage.lake.ledger;
 
-import static io.openwit.storage.lake.ledger.Statements.update;
-import static io.openwit.storage.lake.ledger.Statements.value;
-
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.postgres.MetadataDatabase;
+import io.openwit.base.postgres.Sql;
 import java.io.IOException;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,15 +46,15 @@ public final class LedgerRepair {
     /// Stops all nodes, raises the counter, and deletes all claims.
     public static LedgerRepair begin(PostgresLedger ledger, String finding) throws IOException {
         return new LedgerRepair(ledger, ledger.transaction(connection -> {
-            long number = value(connection, Long.class, BEGIN, finding).orElseThrow();
-            update(connection, "delete from openwit_lake_claims");
+            long number = Sql.of(connection, BEGIN, finding).value(Long.class).orElseThrow();
+            Sql.of(connection, "delete from openwit_lake_claims").update();
             return number;
         }));
     }
 
     /// When the last repair began, by the clock of Postgres; empty if there was none.
     public static Optional<Instant> last(PostgresLedger ledger) throws IOException {
-        return ledger.transaction(connection -> value(connection, Long.class, "select repaired from openwit_lake"))
+        return ledger.value(Long.class, "select repaired from openwit_lake")
                 .filter(number -> number > 0)
                 .map(Instant::ofEpochMilli);
     }
@@ -71,7 +66,7 @@ public final class LedgerRepair {
 
     /// Lets the next repair begin above a table's mark, which an earlier repair has taken from a clock that was ahead.
     public void raiseCounterAbove(long mark) throws IOException {
-        var _ = locked(connection -> update(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED));
+        var _ = locked(connection -> Sql.of(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED).update());
     }
 
     /// Fails if a later repair has begun.
@@ -88,21 +83,11 @@ public final class LedgerRepair {
 
     /// The oldest files that this repair has neither kept nor dropped.
     public List<ListedFile> undecided(int limit) throws IOException {
-        return locked(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("""
-                    select signal, number, url, day, committed_at is not null from openwit_lake_files
-                    where number < ? order by number, url limit ?""")) {
-                Statements.bind(select, number, limit);
-                List<ListedFile> files = new ArrayList<>();
-                try (ResultSet row = select.executeQuery()) {
-                    while (row.next()) {
-                        files.add(new ListedFile(row.getString(1), row.getLong(2), ObjectUrl.parse(row.getString(3)),
-                                row.getObject(4, LocalDate.class), row.getBoolean(5)));
-                    }
-                }
-                return files;
-            }
-        });
+        return locked(connection -> Sql.of(connection, """
+                select signal, number, url, day, committed_at is not null from openwit_lake_files
+                where number < ? order by number, url limit ?""", number, limit)
+                .list(row -> new ListedFile(row.getString(1), row.getLong(2), ObjectUrl.parse(row.getString(3)),
+                        row.getObject(4, LocalDate.class), row.getBoolean(5))));
     }
 
     /// Publishes the file again if none of its batches is claimed, and otherwise forgets it.
@@ -114,14 +99,14 @@ public final class LedgerRepair {
         return locked(connection -> {
             ClaimTable claims = new ClaimTable(connection);
             if (names.isEmpty() || !claims.claimed(names).isEmpty()) {
-                update(connection, "delete from openwit_lake_files" + itsRow, file.signal, file.number,
-                        file.url.toString());
+                Sql.of(connection, "delete from openwit_lake_files" + itsRow, file.signal, file.number,
+                        file.url.toString()).update();
                 return false;
             }
             claims.claim(names.stream().collect(Collectors.toMap(name -> name, _ -> file.day)));
-            update(connection, "update openwit_lake set number = number + 1");
-            update(connection, "update openwit_lake_files set number = (select number from openwit_lake)" + itsRow,
-                    file.signal, file.number, file.url.toString());
+            Sql.of(connection, "update openwit_lake set number = number + 1").update();
+            Sql.of(connection, "update openwit_lake_files set number = (select number from openwit_lake)" + itsRow,
+                    file.signal, file.number, file.url.toString()).update();
             return true;
         });
     }
@@ -130,17 +115,17 @@ public final class LedgerRepair {
     public void finish() throws IOException {
         var _ = locked(connection -> {
             for (Signal signal : Signal.values()) {
-                update(connection, """
+                Sql.of(connection, """
                         insert into openwit_lake_pruned values (?, ?)
-                        on conflict (signal) do update set number = excluded.number""", signal.label(), number);
+                        on conflict (signal) do update set number = excluded.number""", signal.label(), number).update();
             }
-            return update(connection, "update openwit_lake set set_back = null");
+            return Sql.of(connection, "update openwit_lake set set_back = null").update();
         });
     }
 
     private <T> T locked(MetadataDatabase.Query<T> query) throws IOException {
         Optional<T> result = ledger.transaction(connection -> {
-            long latest = value(connection, Long.class, "select repaired from openwit_lake for update").orElse(0L);
+            long latest = Sql.of(connection, "select repaired from openwit_lake for update").value(Long.class).orElse(0L);
             return latest == number ? Optional.of(query.run(connection)) : Optional.empty();
         });
         return result.orElseThrow(() -> new IOException("another repair has begun, or Postgres was restored again"));

@@ -1,9 +1,7 @@
 package io.openwit.storage.lake.ledger;
 
-import static io.openwit.storage.lake.ledger.Statements.update;
-import static io.openwit.storage.lake.ledger.Statements.value;
-
 import io.openwit.base.model.NodeId;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.files.BatchRanges.Run;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,20 +48,18 @@ public final class NodeTable {
     /// @throws LakeSetBackException the ledger lacks that publish, or is known to be set back
     public long report(long previous, Supplier<Duration> unpublished) throws IOException {
         return ledger.unlessSetBack(connection -> {
-            update(connection, REPORT, node.toString(), unpublished.get().toMillis(), SILENCE.toMillis() / 2);
+            Sql.of(connection, REPORT, node.toString(), unpublished.get().toMillis(), SILENCE.toMillis() / 2).update();
             return PostgresLedger.checkPrevious(connection, node, previous);
-        }, connection -> value(connection, Long.class, "select repaired from openwit_lake").orElseThrow());
+        }, connection -> Sql.of(connection, "select repaired from openwit_lake").value(Long.class).orElseThrow());
     }
 
     /// How long the oldest batch may have waited that another running node has not published; empty without such nodes.
     public Optional<Duration> unpublishedElsewhere() throws IOException {
-        return ledger.transaction(connection -> value(connection, Long.class, OTHERS, node.toString(),
-                SILENCE.toMillis())).map(Duration::ofMillis);
+        return ledger.value(Long.class, OTHERS, node.toString(), SILENCE.toMillis()).map(Duration::ofMillis);
     }
 
     /// Whether any batch of the run is claimed.
     public boolean hasClaims(Run run) throws IOException {
-        return ledger.transaction(connection -> value(connection, String.class,
-                "select run from openwit_lake_claims where run = ? limit 1", run.toString())).isPresent();
+        return ledger.value(String.class, "select run from openwit_lake_claims where run = ? limit 1", run.toString()).isPresent();
     }
 }

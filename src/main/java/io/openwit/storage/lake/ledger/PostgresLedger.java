@@ -1,20 +1,19 @@
 package io.openwit.storage.lake.ledger;
 
-import static io.openwit.storage.lake.ledger.Statements.update;
-import static io.openwit.storage.lake.ledger.Statements.value;
-
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
-import io.openwit.follower.handoff.Backlog;
+import io.openwit.base.postgres.Sql;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -58,18 +57,16 @@ public final class PostgresLedger implements Ledger {
         }
         database.prepare();
         String found = database.changeAndAsk(connection -> {
-            if (value(connection, String.class, "select to_regclass('openwit_lake')::text").isEmpty()) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute(CREATE);
-                }
-                update(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name);
+            if (Sql.of(connection, "select to_regclass('openwit_lake')::text").value(String.class).isEmpty()) {
+                Sql.execute(connection, CREATE);
+                Sql.of(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name).update();
             }
             // An installation that has only run into the lake of another one may move to a lake of its own.
             String unused = "select name from openwit_lake where name <> ? and number = 0 and set_back is not null";
-            if (value(connection, String.class, unused + " for update", name).isPresent() && hasNoTables(connection)) {
-                update(connection, "update openwit_lake set name = ?, set_back = null", name);
+            if (Sql.of(connection, unused + " for update", name).hasRows() && hasNoTables(connection)) {
+                Sql.of(connection, "update openwit_lake set name = ?, set_back = null", name).update();
             }
-            return value(connection, String.class, "select name from openwit_lake").orElse("no lake");
+            return Sql.of(connection, "select name from openwit_lake").value(String.class).orElse("no lake");
         });
         if (!found.equals(name)) {
             throw new MetastoreConfigException("Postgres at " + database.shown() + " has the ledger of " + found
@@ -79,8 +76,8 @@ public final class PostgresLedger implements Ledger {
     }
 
     private static boolean hasNoTables(Connection connection) throws SQLException {
-        return value(connection, String.class, "select to_regclass('iceberg_tables')::text").isEmpty()
-                || value(connection, String.class, "select table_name from iceberg_tables limit 1").isEmpty();
+        return Sql.of(connection, "select to_regclass('iceberg_tables')::text").value(String.class).isEmpty()
+                || Sql.of(connection, "select table_name from iceberg_tables limit 1").value(String.class).isEmpty();
     }
 
     @Override
@@ -96,14 +93,14 @@ public final class PostgresLedger implements Ledger {
             if (!claims.claimed(publication.unclaimed()).isEmpty()) {
                 return OptionalLong.empty();
             }
-            long number = value(connection, Long.class, "update openwit_lake set number = number + 1 returning number")
+            long number = Sql.of(connection, "update openwit_lake set number = number + 1 returning number").value(Long.class)
                     .orElseThrow();
             claims.claim(publication.claims());
             new FileTable(connection).add(number, publication.files());
-            update(connection, """
+            Sql.of(connection, """
                     insert into openwit_lake_publishers values (?, ?)
                     on conflict (node) do update set number = excluded.number""",
-                    publication.node().toString(), number);
+                    publication.node().toString(), number).update();
             return OptionalLong.of(number);
         });
     }
@@ -111,10 +108,10 @@ public final class PostgresLedger implements Ledger {
     /// @return why the ledger is set back
     private static Optional<String> lockAndCheck(Connection connection, Publication publication) throws SQLException {
         // The node deletes its landing file after the answer, so the publish must be on the disk of Postgres by then.
-        var _ = value(connection, String.class, """
+        var _ = Sql.of(connection, """
                 select set_config('synchronous_commit', 'on', true)
-                where current_setting('synchronous_commit') = 'off'""");
-        var _ = value(connection, Long.class, "select number from openwit_lake for update");
+                where current_setting('synchronous_commit') = 'off'""").value(String.class);
+        var _ = Sql.of(connection, "select number from openwit_lake for update").value(Long.class);
         return checkPrevious(connection, publication.node(), publication.previous());
     }
 
@@ -122,52 +119,81 @@ public final class PostgresLedger implements Ledger {
     ///
     /// @return why the ledger is set back
     static Optional<String> checkPrevious(Connection connection, NodeId node, long previous) throws SQLException {
-        update(connection, """
+        Sql.of(connection, """
                 update openwit_lake set set_back = ?
                 where set_back is null
                   and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
-                "the ledger lacks publish " + previous + " of " + node, previous, node.toString());
+                "the ledger lacks publish " + previous + " of " + node, previous, node.toString()).update();
         return setBack(connection);
     }
 
     @Override
-    public Backlog above(Signal signal, long mark, int maxNumbers) throws IOException {
+    public FilesAbove above(Signal signal, long mark, int maxNumbers) throws IOException {
         return unlessSetBack(
                 PostgresLedger::setBack, connection -> new FileTable(connection).above(signal, mark, maxNumbers));
     }
 
     @Override
     public void prune(Signal signal, long mark, Duration keep) throws IOException {
-        change(connection -> new FileTable(connection).prune(signal, mark, keep));
+        var _ = transaction(connection -> new FileTable(connection).prune(signal, mark, keep));
     }
 
     @Override
     public boolean lease(String candidate, Duration length) throws IOException {
-        return transaction(connection -> update(connection, LEASE, candidate, length.toMillis()) == 1);
+        return update(LEASE, candidate, length.toMillis()) == 1;
     }
 
     /// Empty while the lease is free.
     public Optional<String> leaseHolder() throws IOException {
-        return transaction(connection -> value(connection, String.class,
-                "select holder from openwit_lake_lease where ends_at > now()"));
+        return value(String.class, "select holder from openwit_lake_lease where ends_at > now()");
     }
 
     @Override
     public void release(String candidate) throws IOException {
-        change(connection -> update(connection, "delete from openwit_lake_lease where holder = ?", candidate));
+        update("delete from openwit_lake_lease where holder = ?", candidate);
     }
 
     @Override
     public void noteSetBack(String finding) throws IOException {
-        change(connection -> noteSetBack(connection, finding));
+        update("update openwit_lake set set_back = ? where set_back is null", finding);
     }
 
-    private static void noteSetBack(Connection connection, String finding) throws SQLException {
-        update(connection, "update openwit_lake set set_back = ? where set_back is null", finding);
+    /// The last claimed name of each run.
+    public List<BatchId> lastClaims() throws IOException {
+        return transaction(connection -> new ClaimTable(connection).lastOfEachRun());
+    }
+
+    /// Claims a batch without storing it, unless it has a claim. No file with this batch can be published afterwards.
+    ///
+    /// @throws LakeSetBackException the ledger is known to be set back
+    public void bar(BatchId batch, LocalDate day) throws IOException {
+        var _ = unlessSetBack(PostgresLedger::lockedSetBack, connection -> {
+            ClaimTable claims = new ClaimTable(connection);
+            if (claims.claimed(List.of(batch)).isEmpty()) {
+                claims.claim(Map.of(batch, day));
+            }
+            return true;
+        });
+    }
+
+    /// Deletes some claims of the days before `firstKept`. It keeps those of 1970-01-01, and those of a day with a file
+    /// above a mark, because the rows of that file are still stored.
+    ///
+    /// @param marks of all tables, at a moment at which each had no rows of those days
+    /// @return the number of deleted pages; 0 if none is left to delete
+    /// @throws LakeSetBackException the ledger is known to be set back
+    public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
+        return unlessSetBack(
+                PostgresLedger::lockedSetBack, connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
+    }
+
+    /// Takes the lock under which each publish checks and adds its claims.
+    private static Optional<String> lockedSetBack(Connection connection) throws SQLException {
+        return Sql.of(connection, "select set_back from openwit_lake for update").value(String.class);
     }
 
     private static Optional<String> setBack(Connection connection) throws SQLException {
-        return value(connection, String.class, "select set_back from openwit_lake");
+        return Sql.of(connection, "select set_back from openwit_lake").value(String.class);
     }
 
     /// @param check gives the reason why the ledger is set back; what it writes is committed
@@ -180,11 +206,14 @@ public final class PostgresLedger implements Ledger {
         return checked.result.orElseThrow(() -> new LakeSetBackException(checked.setBack.orElseThrow(), true));
     }
 
-    private void change(MetadataDatabase.Change change) throws IOException {
-        var _ = transaction(connection -> {
-            change.run(connection);
-            return true;
-        });
+    /// Runs one statement as a transaction, and returns the number of changed rows.
+    int update(String statement, Object... parameters) throws IOException {
+        return transaction(connection -> Sql.of(connection, statement, parameters).update());
+    }
+
+    /// Runs one query as a transaction; see [Sql#value].
+    <T> Optional<T> value(Class<T> type, String query, Object... parameters) throws IOException {
+        return transaction(connection -> Sql.of(connection, query, parameters).value(type));
     }
 
     <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {

@@ -2,12 +2,9 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.lake.ledger.ClaimTable.Page;
 import java.io.IOException;
-import java.sql.Array;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -17,11 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// The [QueryLedger] in Postgres.
-public final class PostgresQueryLedger implements QueryLedger {
+public record PostgresQueryLedger(PostgresLedger ledger) implements QueryLedger {
     /// One statement, because all of its parts then see the same publishes. It takes no lock for which a publish waits.
     private static final String READ = """
             with wanted (signal, mark, first_day, buckets) as (
@@ -41,55 +37,39 @@ public final class PostgresQueryLedger implements QueryLedger {
             select 'set back', null, null, null, null, null, null, null, null, null, null
             from openwit_lake where set_back is not null or number < (select max(mark) from wanted)""";
 
-    private final PostgresLedger ledger;
-
-    public PostgresQueryLedger(PostgresLedger ledger) {
-        this.ledger = ledger;
-    }
-
     @Override
     public Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException {
         Map<Page, List<BatchId>> pages = names.stream().collect(Collectors.groupingBy(Page::of));
         return ledger.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(READ)) {
-                Statements.bind(
-                        select,
-                        array(connection, "text", wanted, above -> above.signal().label()),
-                        array(connection, "int8", wanted, Above::mark),
-                        array(connection, "int8", wanted, above -> above.firstDay().toEpochDay()),
-                        array(connection, "int8", wanted, above -> bitsOf(above.buckets())),
-                        maxFiles,
-                        array(connection, "text", pages.keySet(), Page::run),
-                        array(connection, "int8", pages.keySet(), Page::number));
-                try (ResultSet rows = select.executeQuery()) {
-                    return momentOf(rows, wanted, pages);
-                }
-            }
+            Sql select = Sql.of(connection, READ,
+                    wanted.stream().map(above -> above.signal().label()).toArray(String[]::new),
+                    wanted.stream().mapToLong(Above::mark).toArray(),
+                    wanted.stream().mapToLong(above -> above.firstDay().toEpochDay()).toArray(),
+                    wanted.stream().mapToLong(above -> bitsOf(above.buckets())).toArray(),
+                    maxFiles,
+                    pages.keySet().stream().map(Page::run).toArray(String[]::new),
+                    pages.keySet().stream().mapToLong(Page::number).toArray());
+            return momentOf(select, wanted, pages);
         });
     }
 
     @Override
     public PeerTable peers() {
-        return new PostgresPeerTable(ledger);
-    }
-
-    private static <T> Array array(Connection connection, String type, Collection<T> all, Function<T, Object> value)
-            throws SQLException {
-        return connection.createArrayOf(type, all.stream().map(value).toArray());
+        return new PeerTable(ledger);
     }
 
     private static long bitsOf(Set<Integer> buckets) {
         return buckets.stream().mapToLong(bucket -> 1L << bucket).sum();
     }
 
-    private static Moment momentOf(ResultSet row, List<Above> wanted, Map<Page, List<BatchId>> pages)
+    private static Moment momentOf(Sql select, List<Above> wanted, Map<Page, List<BatchId>> pages)
             throws SQLException {
         Map<String, Signal> signals = wanted.stream().collect(
                 Collectors.toMap(above -> above.signal().label(), Above::signal));
         List<LakeFile> files = new ArrayList<>();
         Set<BatchId> claimed = new HashSet<>();
         Set<String> kinds = new HashSet<>();
-        while (row.next()) {
+        select.forEach(row -> {
             String kind = row.getString("kind");
             kinds.add(kind);
             if (kind.equals("file")) {
@@ -100,7 +80,7 @@ public final class PostgresQueryLedger implements QueryLedger {
                         .filter(name -> bits.get(ClaimTable.bitOf(name)))
                         .forEach(claimed::add);
             }
-        }
+        });
         return new Moment(files, claimed, kinds.contains("pruned"), kinds.contains("set back"));
     }
 }

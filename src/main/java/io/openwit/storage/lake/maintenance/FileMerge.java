@@ -8,7 +8,6 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.BatchRanges;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
@@ -54,8 +53,8 @@ final class FileMerge implements Closeable {
         this.table = table;
         this.partition = partition;
         this.notes = notes;
-        disk = upkeep.store().layout.disk();
-        directory = upkeep.store().layout.temporary().resolve("lake-merge");
+        disk = upkeep.layout().disk();
+        directory = upkeep.layout().temporary().resolve("lake-merge");
     }
 
     /// Merges those of the files that are sound and fit into one. The notes then have the reason for a file that does
@@ -87,10 +86,10 @@ final class FileMerge implements Closeable {
 
     /// A WAL on the same volume must not refuse clients because of a merge.
     private void checkRoom(List<DataFile> chosen) throws IOException {
-        Store store = upkeep.store();
+        Path root = upkeep.layout().root();
         long needed = 2 * chosen.stream().mapToLong(DataFile::fileSizeInBytes).sum();
-        if (disk.usableBytes(store.layout.root()) - store.config.retention().reserveBytes() < needed) {
-            throw new IOException("the volume of " + store.layout.root() + " has no room for " + needed + " bytes");
+        if (disk.usableBytes(root) - upkeep.retention().config().reserveBytes() < needed) {
+            throw new IOException("the volume of " + root + " has no room for " + needed + " bytes");
         }
     }
 

@@ -1,9 +1,9 @@
 package io.openwit.storage.lake.maintenance;
 
-import io.openwit.base.model.Clocks;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
@@ -12,10 +12,11 @@ import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.OldClaims;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,12 +46,9 @@ public final class Maintenance implements Stepper {
     private static final int ALARM_AT_FAILURES = 2;
 
     private final Upkeep upkeep;
-    private final OldClaims claims;
     private final boolean isExternal;
-    private final Clocks clocks;
     private final Alarms alarms;
-    private final RetentionNotice notice;
-    private final Wakeup wakeup = new Wakeup();
+    private final Job notice;
 
     /// Empty without the lease. The task that has run last is at the end, so that a busy one holds up no other.
     private final List<Scheduled> schedule = new ArrayList<>();
@@ -65,13 +63,13 @@ public final class Maintenance implements Stepper {
         EXPIRE(Duration.ofMinutes(1), Duration.ofHours(1)),
         ORPHANS(Duration.ofMinutes(30), Duration.ofDays(1));
 
-        private final long delayNanos;
-        private final long periodNanos;
+        private final Duration delay;
+        private final Duration period;
 
         /// @param delay of the first run, after the node has got the lease
         Task(Duration delay, Duration period) {
-            delayNanos = delay.toNanos();
-            periodNanos = period.toNanos();
+            this.delay = delay;
+            this.period = period;
         }
 
         String label() {
@@ -79,67 +77,41 @@ public final class Maintenance implements Stepper {
         }
     }
 
-    private static final class Scheduled {
-        final Task task;
-        final String subject;
-
-        /// Returns whether more is due at once.
-        final LakeTables.Work<Boolean> work;
-
-        long dueNanos;
-        int failures;
-
-        Scheduled(Task task, String tables, LakeTables.Work<Boolean> work, long now) {
-            this.task = task;
-            this.work = work;
-            subject = task.label() + " of " + tables;
-            dueNanos = now + task.delayNanos;
-        }
-    }
+    private record Scheduled(String subject, Job job) {}
 
     /// @param isExternal whether another program merges, expires and deletes orphans
     /// @param holdsLease thread-safe
     /// @param random for the names of files; no other process draws the same numbers
-    public Maintenance(
-            Lake lake,
-            OldClaims claims,
-            Store store,
-            boolean isExternal,
-            BooleanSupplier holdsLease,
-            RandomGenerator random) {
-        this.claims = claims;
+    public Maintenance(Lake lake, Store store, boolean isExternal, BooleanSupplier holdsLease, RandomGenerator random) {
         this.isExternal = isExternal;
         upkeep = new Upkeep(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
-        clocks = store.clocks;
         alarms = store.telemetry.alarms();
-        notice = new RetentionNotice(upkeep, () -> isStopping);
+        notice = Job.every(RETRY, store.clocks, new RetentionNotice(upkeep, () -> isStopping)::giveOnce);
     }
 
     /// Runs one task that is due.
     @Override
     public boolean step() {
-        notice.giveIfDue();
+        notice.step();
         if (upkeep.mustEnd().getAsBoolean()) {
             handOver();
             return false;
         }
-        long now = clocks.monotonicNanos();
         if (schedule.isEmpty()) {
-            takeOver(now);
+            takeOver();
         }
-        Optional<Scheduled> due = schedule.stream().filter(each -> now - each.dueNanos >= 0).findFirst();
+        Optional<Scheduled> due = schedule.stream().filter(each -> each.job.isDue()).findFirst();
         due.ifPresent(next -> {
             schedule.remove(next);
             schedule.add(next);
-            long pauseNanos = run(next);
-            next.dueNanos = clocks.monotonicNanos() + pauseNanos;
+            try {
+                next.job.step();
+            } catch (UncheckedIOException e) {
+                LOG.fine(next.subject + " is put off: " + e.getMessage());
+                next.job.after(e.getCause() instanceof LakeSetBackException ? RETRY : Duration.ZERO);
+            }
         });
         return due.isPresent();
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 
     /// Makes the running task give up. Thread-safe.
@@ -147,19 +119,29 @@ public final class Maintenance implements Stepper {
         isStopping = true;
     }
 
-    private void takeOver(long now) {
-        schedule.add(new Scheduled(Task.RETENTION, "the tables", new OldDays(upkeep, claims)::drop, now));
+    private void takeOver() {
+        add(Task.RETENTION, "the tables", new OldDays(upkeep)::drop);
         for (Signal signal : Signal.values()) {
             String table = "the table " + signal.label();
             if (!isExternal) {
                 Merging merging = new Merging(upkeep, signal);
                 mergings.add(merging);
-                schedule.add(new Scheduled(Task.MERGE, table, merging::round, now));
-                schedule.add(new Scheduled(Task.EXPIRE, table, new OldSnapshots(upkeep, signal)::expire, now));
-                schedule.add(new Scheduled(Task.ORPHANS, table, new Orphans(upkeep, signal)::delete, now));
+                add(Task.MERGE, table, merging::round);
+                add(Task.EXPIRE, table, new OldSnapshots(upkeep, signal)::expire);
+                add(Task.ORPHANS, table, new Orphans(upkeep, signal)::delete);
             }
-            schedule.add(new Scheduled(Task.MEASURE, table, () -> measure(signal), now));
+            add(Task.MEASURE, table, () -> measure(signal));
         }
+    }
+
+    /// @param work returns whether more is due at once
+    private void add(Task task, String tables, LakeTables.Work<Boolean> work) {
+        String subject = task.label() + " of " + tables;
+        schedule.add(new Scheduled(subject, Job.inRounds(task.period, upkeep.clocks(), () -> run(task, work))
+                .after(task.delay)
+                .retrying(new Backoff(RETRY, Collections.min(List.of(task.period, MAX_RETRY))))
+                .alarm(alarms, Alarm.LAKE_MAINTENANCE_FAILED, subject, ALARM_AT_FAILURES,
+                        e -> subject + " has failed: " + OneLine.of(e))));
     }
 
     /// What another node maintains is not this node's to report.
@@ -178,38 +160,27 @@ public final class Maintenance implements Stepper {
         }
     }
 
-    /// @return the time until the next run
-    private long run(Scheduled next) {
+    /// @throws UncheckedIOException the run is neither a success nor a failure, so the alarm stays as it is
+    private boolean run(Task task, LakeTables.Work<Boolean> work) throws IOException {
         try {
-            boolean hasMore = LakeTables.checked(next.work);
-            count(next, "ok");
-            next.failures = 0;
-            alarms.clear(Alarm.LAKE_MAINTENANCE_FAILED, next.subject);
-            return hasMore ? 0 : next.task.periodNanos;
+            boolean hasMore = LakeTables.checked(work);
+            count(task, "ok");
+            return hasMore;
         } catch (LakeSetBackException e) {
             // The committer finds the same, raises the alarm and tells the other nodes.
-            count(next, "set_back");
-            LOG.fine(next.subject + " waits for the repair: " + e.getMessage());
-            return RETRY.toNanos();
+            count(task, "set_back");
+            throw new UncheckedIOException(e);
         } catch (IOException e) {
             if (upkeep.mustEnd().getAsBoolean()) {
-                LOG.fine(next.subject + " is given up: " + e.getMessage());
-                return 0;
+                throw new UncheckedIOException(e);
             }
-            count(next, "failed");
-            String detail = next.subject + " has failed: " + OneLine.of(String.valueOf(e.getMessage()));
-            if (++next.failures >= ALARM_AT_FAILURES) {
-                alarms.raise(Alarm.LAKE_MAINTENANCE_FAILED, next.subject, detail);
-            } else {
-                LOG.info(detail);
-            }
-            long doubled = RETRY.toNanos() << Math.min(next.failures - 1, Byte.SIZE);
-            return Math.min(doubled, Math.min(next.task.periodNanos, MAX_RETRY.toNanos()));
+            count(task, "failed");
+            throw e;
         }
     }
 
-    private void count(Scheduled done, String result) {
-        upkeep.metrics().maintenanceRuns.labelValues(done.task.label(), result).inc();
+    private void count(Task task, String result) {
+        upkeep.metrics().maintenanceRuns.labelValues(task.label(), result).inc();
     }
 
     private boolean measure(Signal signal) throws IOException {

@@ -3,7 +3,6 @@ package io.openwit.storage.lake.maintenance;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.lake.CommitName;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.ledger.OldClaims;
 import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -26,29 +25,21 @@ import org.apache.iceberg.io.CloseableIterable;
 ///
 /// A file of such a day that is still in the ledger is committed as any other, and a later run removes it. The claims
 /// of its day stay until then, so a batch is claimed as long as its rows are stored.
-final class OldDays {
+record OldDays(Upkeep upkeep) {
     private static final Logger LOG = Logger.getLogger(OldDays.class.getName());
 
     /// Files that one commit removes. More take several commits in a row.
     private static final int MAX_FILES = 10_000;
 
-    private final Upkeep upkeep;
-    private final OldClaims claims;
-
     /// @param whole files that have only rows of dropped days
     /// @param hasMixed whether another engine has written a file with dropped and kept days
     private record Found(List<DataFile> whole, boolean hasMixed) {}
-
-    OldDays(Upkeep upkeep, OldClaims claims) {
-        this.upkeep = upkeep;
-        this.claims = claims;
-    }
 
     /// Removes some files or some claims.
     ///
     /// @return whether more is due at once
     boolean drop() throws IOException {
-        LocalDate firstKept = upkeep.store().retention.dropped().firstKeptOfAny();
+        LocalDate firstKept = upkeep.retention().dropped().firstKeptOfAny();
         if (!firstKept.isAfter(LocalDate.EPOCH)) {
             return false;
         }
@@ -73,7 +64,7 @@ final class OldDays {
             return hasRemoved;
         }
         upkeep.checkGoingOn();
-        int pages = claims.deleteBefore(firstKept, marks);
+        int pages = upkeep.lake().postgres().deleteClaimsBefore(firstKept, marks);
         upkeep.metrics().droppedClaims.inc(pages);
         return pages > 0;
     }

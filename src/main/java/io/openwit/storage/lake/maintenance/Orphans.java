@@ -1,7 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
@@ -9,25 +8,16 @@ import io.openwit.storage.lake.SoleWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.logging.Logger;
 
 /// Deletes old objects of a table that nothing names, such as the uploads of a node that died before its publish.
-final class Orphans {
+record Orphans(Upkeep upkeep, Signal signal) {
     /// Far longer than a publish or a merge may take from its upload to its commit.
     static final Duration MIN_AGE = Duration.ofDays(3);
 
     private static final Logger LOG = Logger.getLogger(Orphans.class.getName());
-
-    private final Upkeep upkeep;
-    private final Signal signal;
-
-    Orphans(Upkeep upkeep, Signal signal) {
-        this.upkeep = upkeep;
-        this.signal = signal;
-    }
 
     /// Lists the objects of the table, and deletes the orphans.
     ///
@@ -64,15 +54,9 @@ final class Orphans {
     private Instant timeOfStore(LakeTable table) throws IOException {
         ObjectStore objects = upkeep.lake().objects();
         ObjectUrl probes = table.directory().resolve("probes");
-        ObjectUrl probe = probes.resolve(upkeep.lake().node().toString());
-        objects.put(probe, ObjectContent.of(new byte[] {'\n'}));
-        List<Instant> found = new ArrayList<>();
-        objects.list(probes, object -> {
-            if (object.url().equals(probe)) {
-                found.add(object.modified());
-            }
-        });
-        objects.delete(probe);
-        return found.stream().findFirst().orElseThrow(() -> new IOException("a listing lacks " + probe));
+        String name = upkeep.lake().node().toString();
+        Instant now = objects.now(probes, name);
+        objects.delete(probes.resolve(name));
+        return now;
     }
 }

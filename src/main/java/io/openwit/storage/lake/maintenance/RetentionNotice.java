@@ -5,10 +5,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.lake.LakeTables;
+import io.openwit.storage.maintenance.Amounts;
 import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -21,7 +21,6 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 import org.apache.iceberg.FileScanTask;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.expressions.Expression;
@@ -36,12 +35,9 @@ import org.apache.iceberg.types.Types;
 /// Design note: it does not wait for the lease, because a node that gets it later trusts its clock and drops at once.
 final class RetentionNotice {
     private static final Logger LOG = Logger.getLogger(RetentionNotice.class.getName());
-    private static final Duration RETRY = Duration.ofMinutes(1);
-    private static final int MAX_NAMED_KEYS = 10;
 
     private final Upkeep upkeep;
     private final BooleanSupplier isStopping;
-    private long dueNanos;
     private boolean isDone;
 
     /// The days that a key drops, and that this node has not dropped before.
@@ -52,20 +48,15 @@ final class RetentionNotice {
     RetentionNotice(Upkeep upkeep, BooleanSupplier isStopping) {
         this.upkeep = upkeep;
         this.isStopping = isStopping;
-        dueNanos = upkeep.store().clocks.monotonicNanos();
     }
 
-    void giveIfDue() {
-        long now = upkeep.store().clocks.monotonicNanos();
-        if (isDone || now - dueNanos < 0) {
-            return;
-        }
+    /// Does nothing after its first success.
+    void giveOnce() {
         try {
-            isDone = LakeTables.checked(this::give);
+            isDone = isDone || LakeTables.checked(this::give);
         } catch (IOException e) {
             // The committer raises the alarm for tables that cannot be read.
             LOG.log(Level.FINE, "the days that retention drops are looked up again: {0}", e.getMessage());
-            dueNanos = now + RETRY.toNanos();
         }
     }
 
@@ -88,17 +79,15 @@ final class RetentionNotice {
             }
         }
         if (!drops.isEmpty()) {
-            LOG.warning("retention may drop days of the lake ten minutes after the start: "
-                    + drops.stream().limit(MAX_NAMED_KEYS).collect(Collectors.joining(", "))
-                    + (drops.size() > MAX_NAMED_KEYS ? " and others" : "")
+            LOG.warning("retention may drop days of the lake ten minutes after the start: " + Amounts.first(drops)
                     + "; if that is a mistake, correct storage_node.retention and restart now");
         }
         return true;
     }
 
     private List<Span> spans() {
-        RetentionDays days = upkeep.store().config.retention().days();
-        DroppedDays before = upkeep.store().retention.dropped();
+        RetentionDays days = upkeep.retention().config().days();
+        DroppedDays before = upkeep.retention().dropped();
         List<Span> spans = new ArrayList<>();
         spans.add(span("storage_node.retention.days", days.general(),
                 DroppedDays.firstKept(before.today(), before.days().general())));

@@ -1,7 +1,12 @@
 package io.openwit.storage.lake.maintenance;
 
+import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.LakeMetrics;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.RiskyWork;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -13,9 +18,14 @@ import java.util.random.RandomGenerator;
 
 /// What all tasks of the maintenance work with.
 ///
-/// @param store of this node, for its retention, its temporary files and its count of deaths
 /// @param mustEnd whether the node stops, or has lost the lease
-record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
+record Upkeep(
+        Lake lake, Clocks clocks, Telemetry telemetry, Layout layout, Retention retention, RiskyWork riskyWork,
+        RandomGenerator random, BooleanSupplier mustEnd) {
+    Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
+        this(lake, store.clocks, store.telemetry, store.layout, store.retention, store.riskyWork, random, mustEnd);
+    }
+
     /// See [TableState#load].
     LakeTable load(Signal signal) throws IOException {
         return TableState.load(lake, signal);
@@ -34,10 +44,10 @@ record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mu
     }
 
     Instant now() {
-        return Instant.EPOCH.plusNanos(store.clocks.wallNanos());
+        return Instant.EPOCH.plusNanos(clocks.wallNanos());
     }
 
     LakeMetrics metrics() {
-        return store.telemetry.metrics().lake;
+        return telemetry.metrics().lake;
     }
 }

@@ -64,14 +64,13 @@ public final class LakeRepair {
     /// @param keptFiles the files of the ledger that the next commits append
     public record Changes(String finding, List<Signal> registered, long tableFiles, long keptFiles) {}
 
-    /// @param lake has its ledger in Postgres
     /// @param threads download footers
     public LakeRepair(Lake lake, BatchColumn column, Executor threads, Clocks clocks) {
         this.lake = lake;
         this.column = column;
         this.threads = threads;
         this.clocks = clocks;
-        ledger = (PostgresLedger) lake.ledger();
+        ledger = lake.postgres();
     }
 
     /// Changes nothing in a lake that is not set back, and then only tells what is still lost since the last repair.
@@ -84,7 +83,7 @@ public final class LakeRepair {
             Optional<String> finding = findSetBack();
             Optional<Changes> changes = Optional.empty();
             if (finding.isPresent()) {
-                SoleWriter.await(lake, ledger, clocks);
+                SoleWriter.await(lake, clocks);
                 changes = Optional.of(repair(finding.get(), new ArrayList<>()));
             }
             Optional<Instant> repaired = LedgerRepair.last(ledger);

@@ -4,12 +4,10 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.ScanRefusedException.Cause;
 import io.openwit.storage.parquet.FileTimes;
 import java.io.IOException;
@@ -72,7 +70,6 @@ public final class LakeCache implements Stepper {
     private final Executor threads;
     private final Clocks clocks;
     private final LakeMetrics metrics;
-    private final Wakeup wakeup = new Wakeup();
 
     /// The least recently used first. Guarded by this object, as are the sum and the counts in each entry.
     private final SequencedMap<ObjectUrl, Entry> entries = new LinkedHashMap<>();
@@ -164,10 +161,10 @@ public final class LakeCache implements Stepper {
     /// @param reserveBytes the disk counts as full when only this much is free
     /// @param threads run the downloads
     public LakeCache(
-            Lake lake, Disk disk, Path directory, long reserveBytes, Executor threads, Clocks clocks, Metrics metrics)
-            throws IOException {
-        objects = lake.objects();
-        maxBytes = lake.config().queryCacheBytes();
+            ObjectStore objects, Disk disk, Path directory, long maxBytes, long reserveBytes, Executor threads,
+            Clocks clocks, Metrics metrics) throws IOException {
+        this.objects = objects;
+        this.maxBytes = maxBytes;
         this.disk = disk;
         this.directory = directory;
         this.reserveBytes = reserveBytes;
@@ -336,11 +333,6 @@ public final class LakeCache implements Stepper {
         long now = clocks.monotonicNanos();
         deleteUnused(entry -> entry.isDoomed || now - entry.usedNanos >= MAX_IDLE.toNanos());
         return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 
     /// A copy that cannot be deleted stays in the cache, and the next step tries again.

@@ -134,7 +134,7 @@ final class ImportRound {
     }
 
     private void refuse(ParquetFile file, IOException cause) {
-        String reason = OneLine.of(String.valueOf(cause.getMessage()));
+        String reason = OneLine.of(cause);
         refused.put(file.path(), reason.contains(file.path().toString()) ? reason : file.path() + ": " + reason);
     }
 

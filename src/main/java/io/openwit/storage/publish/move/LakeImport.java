@@ -102,7 +102,7 @@ public final class LakeImport implements Stepper {
             return true;
         } catch (IOException e) {
             notBeforeNanos = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
-            String reason = OneLine.of(String.valueOf(e.getMessage()));
+            String reason = OneLine.of(e);
             if (progress().failure().isEmpty() && !store.isStopping()) {
                 LOG.warning("the import into the lake waits, and tries again: " + reason);
             }

@@ -155,6 +155,6 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
     }
 
     private static IOException failure(Path file, SQLException e) {
-        return new IOException(file + ": " + OneLine.of(String.valueOf(e.getMessage())), e);
+        return new IOException(file + ": " + OneLine.of(e), e);
     }
 }

@@ -25,9 +25,6 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.ErasingLedger;
-import io.openwit.storage.lake.ledger.PostgresErasingLedger;
-import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.rewrite.SqlRowRemoval;
 import java.io.IOException;
@@ -96,8 +93,7 @@ final class ErasingStorage implements AutoCloseable {
         erasures = new Erasures(
                 new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
         storage.node.obey(erasures);
-        ErasingLedger ledger = new PostgresErasingLedger(new PostgresLedger(test.database, test.config.toString()));
-        parts = new LakeErasure.Parts(rewriter, ledger, copiers, MAX_QUEUED);
+        parts = new LakeErasure.Parts(rewriter, storage.node.store(), copiers, MAX_QUEUED);
         eraser = new LakeEraser(storage.node, parts, erasures);
     }
 
@@ -112,7 +108,7 @@ final class ErasingStorage implements AutoCloseable {
 
     private Lake withHookedCommits() {
         Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> hooked(((TableIdentifier) arguments[0]).name()));
-        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), new LakeTables(
+        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), lake.postgres(), new LakeTables(
                 lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
                 RunningStorage.CLOCKS));
     }

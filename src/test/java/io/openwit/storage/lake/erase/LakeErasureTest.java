@@ -197,7 +197,7 @@ class LakeErasureTest {
         first.order(3);
         ErasedRows.Cuts order = new ErasedRows.Cuts(ERASED, Instant.EPOCH, List.of());
         return new TableErasure(first.parts, Signal.LOGS,
-                ErasedRows.open(order, first.erasures, first.storage.node.store(), first.parts.ledger()));
+                ErasedRows.open(order, first.erasures, first.storage.node.store(), first.parts.rewriter().lake.postgres()));
     }
 
     private static void finish(TableErasure erasure) throws IOException {

@@ -16,8 +16,8 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore.Rows;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
@@ -25,7 +25,6 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.LakeTables.OpenCatalog;
 import io.openwit.storage.lake.ObjectFiles;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.PostgresOldClaims;
 import io.openwit.storage.parquet.StoredBodies;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -215,9 +214,9 @@ final class KeptLake implements AutoCloseable {
         private Maintainer(String name, RetentionDays days) throws IOException {
             this.name = name;
             this.days = days;
-            StorageConfig config = RunningStorage.config(dir.resolve(name))
+            StorageSetup config = RunningStorage.config(dir.resolve(name))
                     .withRetention(new RetentionConfig(days, RetentionConfig.NO_LIMIT, Map.of(), 0));
-            store = Store.open(new FileDisk(), config, clocks, telemetry);
+            store = Store.open(new FileDisk(), config.read(), clocks, telemetry);
             stores.add(store);
             ObjectStore objects = proxy(ObjectStore.class, (_, method, arguments) -> {
                 String call = method.getName() + " " + arguments[0];
@@ -225,7 +224,7 @@ final class KeptLake implements AutoCloseable {
                 return hooked(call, test.lake.objects(), method, arguments);
             });
             Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> load((TableIdentifier) arguments[0], objects));
-            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(), test.lake.queries(),
+            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(), test.lake.queries(), test.lake.postgres(),
                     new LakeTables(test.config, () -> new OpenCatalog(catalog, () -> {}), objects, clocks));
             upkeep = new Upkeep(lake, store, new SecureRandom(), () -> !holdsLease.get());
             merging = new Merging(upkeep, Signal.LOGS);
@@ -283,14 +282,14 @@ final class KeptLake implements AutoCloseable {
 
         void dropDays() throws IOException {
             store.retention.look();
-            OldDays old = new OldDays(upkeep, new PostgresOldClaims(test.database));
+            OldDays old = new OldDays(upkeep);
             for (int runs = 0; LakeTables.checked(old::drop); runs++) {
                 assertThat(runs).as("runs without an end").isLessThan(10);
             }
         }
 
         Maintenance stepper(boolean isExternal) {
-            return new Maintenance(upkeep.lake(), new PostgresOldClaims(test.database), store, isExternal,
+            return new Maintenance(upkeep.lake(), store, isExternal,
                     holdsLease::get, upkeep.random());
         }
 

@@ -9,7 +9,7 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import io.openwit.storage.parquet.ParquetFooter;
@@ -275,7 +275,7 @@ class LakeMergeTest {
 
     @Test
     void thousandTenantsMakeSixteenFilesInAFlush() throws IOException {
-        StorageConfig config = RunningStorage.config(dir.resolve("s2")).withFlush(Duration.ofHours(1), 1_000);
+        StorageSetup config = RunningStorage.config(dir.resolve("s2")).withFlush(Duration.ofHours(1), 1_000);
         try (RunningStorage storage = lake.test.storage("s2", config)) {
             KeptLake.put(storage,
                     IntStream.range(0, 1_000).mapToObj(n -> new Rows(n, "t" + n, SealedLogs.MIDNIGHT, 1)).toList());

@@ -228,7 +228,7 @@ class RepairTest {
 
     @Test
     void aRepairEndsWhenALaterOneHasBegun() throws Exception {
-        PostgresLedger ledger = (PostgresLedger) lake.lake.ledger();
+        PostgresLedger ledger = lake.lake.postgres();
         LedgerRepair earlier = LedgerRepair.begin(ledger, "one");
         var _ = LedgerRepair.begin(ledger, "two");
 

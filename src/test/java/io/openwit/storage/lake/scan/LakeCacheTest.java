@@ -6,18 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.BucketConfig;
 import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.LakeConfig;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
 import java.io.IOException;
@@ -81,15 +77,11 @@ class LakeCacheTest {
 
     /// Has room for two files. Its downloads run on the calling thread, so a closed hold is released at once.
     private LakeCache cache(long reserveBytes) throws IOException {
-        LakeConfig usual = LakeConfig.of(ObjectUrl.of(dir));
-        LakeConfig config = new LakeConfig(usual.warehouse(), usual.namespace(), usual.commitEvery(),
-                2 * files.getFirst().bytes(), usual.catalog(), usual.catalogProperties());
         BucketConfig unused = new BucketConfig(
                 Optional.of(URI.create("http://127.0.0.1:1")), Optional.of("test"), true,
                 Optional.of(dir.resolve("no-keys")));
-        Lake lake = Lake.open(
-                new NodeId("s1"), config, new ObjectStores(unused, metrics), MetadataDatabase.absent("unused"), clocks);
-        return new LakeCache(lake, new FileDisk(), dir.resolve("cache"), reserveBytes, Runnable::run, clocks, metrics);
+        return new LakeCache(new ObjectStores(unused, metrics), new FileDisk(), dir.resolve("cache"),
+                2 * files.getFirst().bytes(), reserveBytes, Runnable::run, clocks, metrics);
     }
 
     private List<Path> copies() throws IOException {

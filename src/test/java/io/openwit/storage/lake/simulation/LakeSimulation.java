@@ -17,7 +17,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.StorageSetup;
 import io.openwit.storage.lake.Committer;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeConfig;
@@ -26,7 +26,6 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.VersionHint;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.Ledger;
-import io.openwit.storage.lake.ledger.QueryLedger;
 import io.openwit.storage.maintenance.Converter;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.publish.LakeConversion;
@@ -56,7 +55,7 @@ import org.apache.iceberg.exceptions.ValidationException;
 final class LakeSimulation implements Life.Fate {
     private static final int EVENTS = 50;
     private static final long DAY = Duration.ofDays(1).toNanos();
-    private static final LakeConfig CONFIG = LakeConfig.of(ObjectUrl.parse("s3://simulated/lake"));
+    private static final LakeConfig CONFIG = StorageSetup.lake(ObjectUrl.parse("s3://simulated/lake"));
     private static final TableIdentifier LOGS = TableIdentifier.of(CONFIG.namespace(), Signal.LOGS.label());
 
     private final Random random;
@@ -65,7 +64,7 @@ final class LakeSimulation implements Life.Fate {
     private final ObjectStore objects = new SimulatedObjects();
     private final SimulatedCatalog.Pointers pointers = SimulatedCatalog.Pointers.inMemory();
     private final Ledger ledger;
-    private final QueryLedger queries;
+    private final Lake real;
     private final Lake observer;
     private final List<Storage> stores = new ArrayList<>();
     private final List<Actor> actors = new ArrayList<>();
@@ -84,9 +83,8 @@ final class LakeSimulation implements Life.Fate {
     LakeSimulation(long seed, MetadataDatabase database, Map<String, Integer> counts) {
         this.counts = counts;
         random = new Random(new SplittableRandom(seed).nextLong());
-        Lake real = Lake.open(new NodeId("real"), CONFIG, objects, database, clocks);
+        real = Lake.open(new NodeId("real"), CONFIG, objects, database, clocks);
         ledger = withoutPatience(real.ledger());
-        queries = real.queries();
         observer = lake("observer", objects, ledger, pointers);
         for (int i = 1; i <= 3; i++) {
             stores.add(new Storage("s" + i, new SimulatedDisk(seed + i)));
@@ -112,7 +110,7 @@ final class LakeSimulation implements Life.Fate {
 
     private Lake lake(String node, ObjectStore store, Ledger reached, SimulatedCatalog.Pointers server) {
         SimulatedCatalog catalog = new SimulatedCatalog(server, store);
-        return new Lake(new NodeId(node), CONFIG, store, reached, queries,
+        return new Lake(new NodeId(node), CONFIG, store, reached, real.queries(), real.postgres(),
                 new LakeTables(CONFIG, () -> new LakeTables.OpenCatalog(catalog, catalog), store, clocks));
     }
 
@@ -261,7 +259,7 @@ final class LakeSimulation implements Life.Fate {
     }
 
     private final class Storage extends Actor {
-        private final StorageConfig config =
+        private final StorageSetup config =
                 RunningStorage.config(SteppedStore.ROOT).withFlush(Duration.ofSeconds(2), 1 + random.nextInt(8));
         private SimulatedDisk disk;
         private SteppedStore process;

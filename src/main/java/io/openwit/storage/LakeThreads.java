@@ -1,0 +1,66 @@
+package io.openwit.storage;
+
+import io.openwit.base.process.Loops;
+import io.openwit.base.process.Wiring;
+import io.openwit.storage.config.LakeSettings;
+import io.openwit.storage.config.MaintainedBy;
+import io.openwit.storage.files.Store;
+import io.openwit.storage.lake.Committer;
+import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.erase.LakeErasure;
+import io.openwit.storage.lake.erase.Rewriter;
+import io.openwit.storage.lake.erase.TenantDays;
+import io.openwit.storage.lake.erase.WatchedSteps;
+import io.openwit.storage.lake.maintenance.Maintenance;
+import io.openwit.storage.sql.rewrite.SqlRowRemoval;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// The threads that keep the tables of a lake. The commits begin before storage opens, and end after it has closed.
+public final class LakeThreads {
+    private final Wiring wiring;
+    private final Lake lake;
+    private final Committer committer;
+    private final Loops.Group commits;
+
+    public LakeThreads(Wiring wiring, Lake lake) {
+        this.wiring = wiring;
+        this.lake = lake;
+        committer = new Committer(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
+        commits = wiring.threads();
+    }
+
+    public void start() {
+        commits.start("lake-commit", committer);
+    }
+
+    /// Starts the maintenance of the tables.
+    ///
+    /// @param erasure gets its parts before the threads start
+    /// @return ends the maintenance; the caller runs it before the store is closed
+    public Runnable maintainWith(Store store, Consumer<LakeErasure.Parts> erasure) {
+        boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL;
+        Maintenance maintenance = new Maintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
+        SqlRowRemoval foreign = new SqlRowRemoval(store.layout.disk(), store.layout.temporary());
+        Rewriter rewriter = new Rewriter(lake, committer, store, foreign, wiring.random());
+        WatchedSteps tasks = new WatchedSteps(maintenance);
+        WatchedSteps days = new WatchedSteps(new TenantDays(rewriter, committer::holdsLease, store.retention::dropped));
+        erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));
+        Loops.Group threads = wiring.threads();
+        threads.start("lake-maintenance", tasks);
+        threads.start("lake-tenant-days", days);
+        return () -> {
+            maintenance.stop();
+            threads.stop();
+        };
+    }
+
+    /// Ends the commits, gives up the lease, and closes the catalog.
+    public void stop() throws IOException {
+        if (commits.stop()) {
+            committer.stop();
+            lake.tables().close();
+        }
+    }
+}
