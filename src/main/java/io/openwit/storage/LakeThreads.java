@@ -12,7 +12,7 @@ import io.openwit.storage.lake.erase.Rewriter;
 import io.openwit.storage.lake.erase.TenantDays;
 import io.openwit.storage.lake.erase.WatchedSteps;
 import io.openwit.storage.lake.maintenance.Maintenance;
-import io.openwit.storage.sql.rewrite.SqlRowRemoval;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;

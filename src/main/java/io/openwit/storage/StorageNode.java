@@ -9,6 +9,7 @@ import io.openwit.base.model.Errands;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Telemetry;
@@ -177,7 +178,7 @@ public final class StorageNode implements AutoCloseable {
             }
             return false;
         });
-        others.start("storage-access", Job.every(Duration.ofSeconds(1), store.clocks, this::checkAccess));
+        others.start("storage-access", Job.every(Doors.ACCESS_CHECK, store.clocks, this::checkAccess));
         ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageNode::newStreamThread, null, true);
         startInside(streams);
         return () -> {

@@ -11,8 +11,19 @@
 ///  sql          SqlQuery ─► Snapshot ─► views over Parquet files and copies of landed rows
 /// ```
 ///
-/// [StorageNode] opens these three parts. They do not use one another: they share the files and the state of the
-/// package `files`, and the settings of the package `config`.
+/// [StorageNode] opens the parts and runs their threads. [LakeThreads] runs those that keep the tables of a lake.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `config` | the keys and the limits |
+/// | `files` | the data directory, and the state that the parts share |
+/// | `receive` | the Flight door, and the lander that acknowledges batches |
+/// | `maintenance` | conversion, merges, retention and the scrub of local files |
+/// | `parquet` | the writer of Parquet files, and their merge and checks |
+/// | `sql` | queries |
+/// | `lake` | Iceberg tables, with their ledger, maintenance, scans, erasure and repair |
+/// | `publish` | the way of landed rows and local files into the lake |
+/// | `peers` | the landed rows of the other storage nodes of a lake |
 @NullMarked
 package io.openwit.storage;
 

@@ -108,8 +108,9 @@ public final class LakeRules {
     private static List<String> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
         return config.get(IngestSettings.WAL_COPY_URL).stream()
                 .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
-                .map(copy -> config.where(IngestSettings.WAL_COPY_URL) + "processing.wal.copy.url needs a directory of its"
-                        + " own, such as " + copy.resolve("wal") + ", because " + copy + " also has " + other.name())
+                .map(copy -> config.where(IngestSettings.WAL_COPY_URL) + "processing.wal.copy.url needs"
+                        + " a directory of its own, such as " + copy.resolve("wal") + ", because " + copy
+                        + " also has " + other.name())
                 .toList();
     }
 
@@ -117,11 +118,13 @@ public final class LakeRules {
         String advice = " cannot apply to a lake: remove it, and limit the days with storage_node.retention.days";
         List<String> mistakes = new ArrayList<>();
         if (config.get(StorageSettings.STORAGE_MAX_BYTES).isPresent()) {
-            mistakes.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name() + advice);
+            mistakes.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name()
+                    + advice);
         }
         RetentionRules.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> mistakes.add(
                 config.where(StorageSettings.STORAGE_TENANT_MAX_BYTES, tenant.value())
-                        + StorageSettings.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value()) + advice));
+                        + StorageSettings.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value())
+                        + advice));
         return mistakes;
     }
 }

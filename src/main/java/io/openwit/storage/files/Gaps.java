@@ -23,8 +23,9 @@ import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// The open [Gap]s. While a gap is open its alarm stands, and queries that need its rows fail instead of giving an
-/// answer without them. Thread-safe; gaps open and close under the lock of this object.
+/// The open gaps, each with its [MissingRows]. While a gap is open its alarm stands, and queries that need its rows
+/// fail instead of giving an answer without them.
+/// Thread-safe; gaps open and close under the lock of this object.
 ///
 /// A gap is open as long as its note exists. Storage deletes the note when all batches are back or their days have been
 /// dropped. The operator deletes it if storage does not know the batches, or to give the rows up.
@@ -74,11 +75,12 @@ public final class Gaps {
         publish();
     }
 
-    private Optional<Gap> read(String name) throws IOException {
+    private Optional<MissingRows> read(String name) throws IOException {
         try {
-            return CheckedText.read(layout.disk(), note(name), Gap.KIND, Gap::parse);
+            return CheckedText.read(layout.disk(), note(name), MissingRows.KIND, MissingRows::parse);
         } catch (DamagedFileException e) {
-            return Optional.of(Gap.of(Alarm.STORAGE_STATE_DAMAGED, String.valueOf(e.getMessage()), List.of(), true));
+            return Optional.of(
+                    MissingRows.of(Alarm.STORAGE_STATE_DAMAGED, String.valueOf(e.getMessage()), List.of(), true));
         }
     }
 
@@ -86,13 +88,13 @@ public final class Gaps {
     ///
     /// @param file the name that the damaged file has in `quarantine/`
     /// @throws IOException the gap is not open; the caller leaves the damaged file where it is
-    public synchronized void open(String file, Gap gap) throws IOException {
+    public synchronized void open(String file, MissingRows gap) throws IOException {
         String name = file + SUFFIX;
         if (open.size() >= MAX_OPEN && !open.containsKey(name)) {
             throw new IOException(gap.finding() + "; " + MAX_OPEN + " other files are damaged too");
         }
         layout.disk().createDirectories(layout.quarantine());
-        layout.disk().replace(note(name), CheckedText.encode(Gap.KIND, gap.lines()));
+        layout.disk().replace(note(name), CheckedText.encode(MissingRows.KIND, gap.lines()));
         remember(name, gap);
         publish();
     }
@@ -115,7 +117,7 @@ public final class Gaps {
     synchronized void closeSettled(Predicate<DayPartition> needed, Settled settled) throws IOException {
         for (Map.Entry<String, Open> each : open.entrySet()) {
             if (each.getValue().touches(needed)) {
-                Optional<Gap> gap = read(each.getKey());
+                Optional<MissingRows> gap = read(each.getKey());
                 if (gap.isEmpty() || isSettled(gap.get(), settled)) {
                     close(each.getKey());
                 } else if (gap.get().alarm() != each.getValue().alarm) {
@@ -130,11 +132,11 @@ public final class Gaps {
     /// Takes the rows of an erased tenant out of all gaps, and closes those that lack no other rows.
     synchronized void giveUp(TenantId tenant) throws IOException {
         for (String name : open.keySet()) {
-            Optional<Gap> found = read(name);
+            Optional<MissingRows> found = read(name);
             if (found.isEmpty()) {
                 continue;
             }
-            Gap gap = found.get();
+            MissingRows gap = found.get();
             SortedMap<DayPartition, Optional<BatchRanges>> others = new TreeMap<>(gap.batches());
             if (!others.keySet().removeIf(partition -> partition.tenant().equals(tenant))) {
                 continue;
@@ -144,12 +146,12 @@ public final class Gaps {
             } else {
                 open(
                         name.substring(0, name.length() - SUFFIX.length()),
-                        new Gap(gap.alarm(), gap.finding(), others, gap.isAnywhere()));
+                        new MissingRows(gap.alarm(), gap.finding(), others, gap.isAnywhere()));
             }
         }
     }
 
-    private static boolean isSettled(Gap gap, Settled settled) throws IOException {
+    private static boolean isSettled(MissingRows gap, Settled settled) throws IOException {
         for (Map.Entry<DayPartition, Optional<BatchRanges>> part : gap.batches().entrySet()) {
             if (!settled.test(part.getKey(), part.getValue())) {
                 return false;
@@ -167,7 +169,7 @@ public final class Gaps {
         publish();
     }
 
-    private void remember(String name, Gap gap) {
+    private void remember(String name, MissingRows gap) {
         Set<DayPartition> partitions = new TreeSet<>(gap.batches().keySet());
         String rows = gap.isAnywhere() || partitions.size() != 1 ? "rows" : "rows of " + gap.batches().firstKey();
         String detail = gap.finding() + "; anything that is left of it is kept in " + layout.quarantine()
@@ -179,7 +181,7 @@ public final class Gaps {
     }
 
     /// The command names no day, because the archive's days are those of arrival.
-    private static String restoreCommand(Gap gap) {
+    private static String restoreCommand(MissingRows gap) {
         StringBuilder command = new StringBuilder("openwit archive restore DATA_DIR");
         Set<DayPartition> partitions = gap.isAnywhere() ? Set.of() : gap.batches().keySet();
         List<TenantId> tenants = partitions.stream().map(DayPartition::tenant).distinct().toList();

@@ -324,7 +324,7 @@ public final class ParquetFiles {
         boolean exists = layout.disk().exists(path);
         if (exists || !gaps.isOpen(name)) {
             String text = exists ? OneLine.of(finding) : path + " has disappeared";
-            gaps.open(name, Gap.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
+            gaps.open(name, MissingRows.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
             if (exists) {
                 quarantine.keep(path, name);
             }

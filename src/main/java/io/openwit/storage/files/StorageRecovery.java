@@ -81,7 +81,7 @@ final class StorageRecovery {
             }
         }
         String finding = file + (exists ? " is damaged: it has lost all its batches" : " has disappeared");
-        store.gaps.open(Layout.nameOf(file), Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
+        store.gaps.open(Layout.nameOf(file), MissingRows.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
         layout.expected().remove(List.of(file));
         if (exists) {
             store.quarantine.keep(file, Layout.nameOf(file));
@@ -121,9 +121,8 @@ final class StorageRecovery {
                     ? contents.lostBytes() + " acknowledged bytes are missing or make no sense"
                     : "the rows of batch " + contents.damaged().getFirst().id()
                             + (contents.damaged().size() == 1 ? "" : " and others") + " have changed");
-            store.gaps.open(
-                    Layout.nameOf(file),
-                    Gap.of(Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
+            store.gaps.open(Layout.nameOf(file), MissingRows.of(
+                    Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
         } else if (contents.isHeaderDamaged()) {
             store.telemetry.alarms().raise(Alarm.STORAGE_LANDING_DAMAGED, file.toString(),
                     "the header of " + file + " is damaged; no"

@@ -90,6 +90,13 @@ public final class Store implements Closeable {
         return isStopping;
     }
 
+    /// @throws IOException the file that the caller writes must be given up; see [#stopWriting]
+    public void checkGoingOn() throws IOException {
+        if (isStopping) {
+            throw new IOException("storage is stopping");
+        }
+    }
+
     @Override
     public void close() throws IOException {
         try (lock) {

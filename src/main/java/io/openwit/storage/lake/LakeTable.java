@@ -23,6 +23,7 @@ import org.apache.iceberg.PartitionData;
 import org.apache.iceberg.PartitionSpec;
 import org.apache.iceberg.Snapshot;
 import org.apache.iceberg.SnapshotParser;
+import org.apache.iceberg.StructLike;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.TableMetadata;
 import org.apache.iceberg.types.Types.NestedField;
@@ -101,10 +102,10 @@ public final class LakeTable {
     }
 
     VersionHint version() {
-        return VersionHint.ofMetadata(metadata().metadataFileLocation());
+        return VersionHint.ofMetadata(metadataOf(table).metadataFileLocation());
     }
 
-    TableMetadata metadata() {
+    public static TableMetadata metadataOf(Table table) {
         return ((HasTableOperations) table).operations().current();
     }
 
@@ -119,6 +120,11 @@ public final class LakeTable {
         PartitionData partition = new PartitionData(partitions.partitionType());
         partition.set(0, Math.toIntExact(file.partition().day().toEpochDay()));
         partition.set(1, file.partition().bucket());
+        return entryOf(file, partitions.specId(), partition);
+    }
+
+    /// The same in a partition that another engine may have chosen.
+    public DataFile entryOf(LakeFile file, int specId, StructLike partition) {
         Map<Integer, Long> values = new HashMap<>();
         Map<Integer, Long> nulls = new HashMap<>();
         Map<Integer, ByteBuffer> least = new HashMap<>();
@@ -130,7 +136,7 @@ public final class LakeTable {
             bounds.least().ifPresent(bound -> least.put(id, bound));
             bounds.most().ifPresent(bound -> most.put(id, bound));
         });
-        return DataFiles.builder(partitions)
+        return DataFiles.builder(table.specs().get(specId))
                 .withPath(file.url().toString())
                 .withFormat(FileFormat.PARQUET)
                 .withPartition(partition)

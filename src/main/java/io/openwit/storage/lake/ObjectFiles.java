@@ -7,7 +7,6 @@ import io.openwit.storage.files.OneLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.Objects;
@@ -152,7 +151,7 @@ public final class ObjectFiles implements FileIO {
                     bytes = correction.apply(bytes);
                 }
                 length = OptionalLong.of(bytes.length);
-                return new Downloaded(ByteBuffer.wrap(bytes));
+                return new InMemoryInputFile(location, bytes).newStream();
             } catch (NoSuchFileException e) {
                 throw new NotFoundException(e, "%s is missing", location);
             } catch (IOException e) {
@@ -160,36 +159,6 @@ public final class ObjectFiles implements FileIO {
                         ? new MetadataOutOfReachException(e)
                         : new UncheckedIOException(e);
             }
-        }
-    }
-
-    private static final class Downloaded extends SeekableInputStream {
-        private final ByteBuffer bytes;
-
-        Downloaded(ByteBuffer bytes) {
-            this.bytes = bytes;
-        }
-
-        @Override
-        public long getPos() {
-            return bytes.position();
-        }
-
-        @Override
-        public void seek(long position) {
-            bytes.position((int) Math.min(position, bytes.limit()));
-        }
-
-        @Override
-        public int read() {
-            return bytes.hasRemaining() ? bytes.get() & 0xff : -1;
-        }
-
-        @Override
-        public int read(byte[] into, int offset, int length) {
-            int count = Math.min(length, bytes.remaining());
-            bytes.get(into, offset, count);
-            return count == 0 && length > 0 ? -1 : count;
         }
     }
 

@@ -57,7 +57,7 @@ public record VersionHint(String name) {
     ///
     /// @param table loaded after this hint was read
     boolean isAheadOf(LakeTable table, Lake lake) throws IOException {
-        TableMetadata ofCatalog = table.metadata();
+        TableMetadata ofCatalog = LakeTable.metadataOf(table.iceberg());
         Set<VersionHint> known = historyOf(ofCatalog);
         if (known.contains(this)) {
             return false;

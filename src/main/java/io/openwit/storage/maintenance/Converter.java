@@ -9,11 +9,11 @@ import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.storage.files.BatchEncoder;
-import io.openwit.storage.files.Gap;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandedRows;
 import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.MissingRows;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
@@ -30,7 +30,7 @@ import java.util.logging.Logger;
 /// Converts closed landing files to Parquet, oldest first. Its steps run on the thread `storage-parquet`.
 ///
 /// A crash at any point is harmless, because the landing file is deleted only when its [Conversion] has stored all
-/// batches, and queries have switched. A batch that the disk has damaged becomes a [Gap].
+/// batches, and queries have switched. A batch that the disk has damaged becomes [MissingRows].
 public final class Converter implements Stepper {
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
 
@@ -54,11 +54,7 @@ public final class Converter implements Stepper {
         this.conversion = conversion;
         this.onConverted = onConverted;
         disk = store.layout.disk();
-        encoder = new BatchEncoder(disk, () -> {
-            if (store.isStopping()) {
-                throw new IOException("storage is stopping");
-            }
-        });
+        encoder = new BatchEncoder(disk, store::checkGoingOn);
         notBefore = store.clocks.monotonicNanos();
     }
 
@@ -154,7 +150,7 @@ public final class Converter implements Stepper {
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more (see the log)");
         store.gaps.open(
                 Layout.nameOf(landing.file()) + ".batches",
-                Gap.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
+                MissingRows.of(Alarm.STORAGE_BATCH_DAMAGED, finding, damaged.keySet(), false));
         return store.catalogue.lose(landing, fresh);
     }
 

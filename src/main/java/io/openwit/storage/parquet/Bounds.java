@@ -201,7 +201,7 @@ final class Bounds {
 
     private byte[] encoded(long number, byte[] text) {
         long flipped = leaf.kind() == Leaf.Kind.INT64 && leaf.isUnsigned() ? number ^ Long.MIN_VALUE : number;
-        return leaf.kind() == Leaf.Kind.TEXT
+        return leaf.isText()
                 ? text
                 : Arrays.copyOf(
                         ByteBuffer.allocate(Long.BYTES)

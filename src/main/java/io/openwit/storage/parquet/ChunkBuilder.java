@@ -25,7 +25,6 @@ import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.PageLocation;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.Statistics;
-import org.apache.parquet.format.Type;
 
 /// Writes the values of one column in a row group: its column chunk.
 ///
@@ -127,11 +126,11 @@ final class ChunkBuilder {
         page = memory.page;
         plain = memory.plain;
         plain.truncate(0);
-        usesDictionary = leaf.kind() == Leaf.Kind.TEXT || leaf.kind() == Leaf.Kind.FIXED;
+        usesDictionary = leaf.isText() || leaf.kind() == Leaf.Kind.FIXED;
         pageBounds = new Bounds(leaf);
         bounds = new Bounds(leaf);
         columnIndex.setNull_counts(new ArrayList<>());
-        metadata.setType(type(leaf)).setPath_in_schema(leaf.path()).setCodec(CompressionCodec.ZSTD);
+        metadata.setType(leaf.type()).setPath_in_schema(leaf.path()).setCodec(CompressionCodec.ZSTD);
     }
 
     private void beginPage() {
@@ -142,17 +141,6 @@ final class ChunkBuilder {
         pagesBegun++;
     }
 
-    private static Type type(Leaf leaf) {
-        return switch (leaf.kind()) {
-            case BOOLEAN -> Type.BOOLEAN;
-            case INT32 -> Type.INT32;
-            case INT64 -> Type.INT64;
-            case DOUBLE -> Type.DOUBLE;
-            case FIXED -> leaf.hasIdLengths() ? Type.BYTE_ARRAY : Type.FIXED_LEN_BYTE_ARRAY;
-            case TEXT -> Type.BYTE_ARRAY;
-        };
-    }
-
     /// Adds the values of the next rows.
     void append(LeafValues next) throws IOException {
         Place from = Place.START;
@@ -160,7 +148,7 @@ final class ChunkBuilder {
             Place to;
             if (usesDictionary) {
                 to = appendIds(next);
-            } else if (leaf.kind() == Leaf.Kind.TEXT) {
+            } else if (leaf.isText()) {
                 to = appendTexts(next, from);
             } else {
                 to = appendNumbers(next, from);
@@ -219,7 +207,7 @@ final class ChunkBuilder {
             memory.ids = Arrays.copyOf(memory.ids, Math.max(values + next.count, memory.ids.length * 2));
         }
         int[] ids = memory.ids;
-        boolean hasIds = leaf.kind() == Leaf.Kind.TEXT && !next.eachOnce;
+        boolean hasIds = leaf.isText() && !next.eachOnce;
         if (hasIds && (keepsDictionary || next.count == 0 || fitsIntoDictionary(next))) {
             translate(next, ids, values);
             return next.endOfRow(leaf, Place.START, next.count);
@@ -408,7 +396,7 @@ final class ChunkBuilder {
         for (int i = 0; i < dictionary.size(); i++) {
             int from = dictionary.from(i);
             int length = dictionary.from(i + 1) - from;
-            if (leaf.kind() == Leaf.Kind.TEXT || leaf.hasIdLengths()) {
+            if (leaf.isText() || leaf.hasIdLengths()) {
                 page.putInt(length);
             }
             page.put(texts, from, length);

@@ -167,7 +167,7 @@ final class ChunkReader {
     }
 
     private void readPlain(int at, int count, Leaf leaf, LeafValues into) throws IOException {
-        if (leaf.kind() == Leaf.Kind.TEXT) {
+        if (leaf.isText()) {
             int first = into.texts;
             readTexts(at, count, into);
             if (!into.eachOnce) {
@@ -213,7 +213,7 @@ final class ChunkReader {
 
     private void readIds(int at, int count, Leaf leaf, LeafValues into) throws IOException {
         int entries = leaf.kind() == Leaf.Kind.FIXED ? binariesCount : into.texts;
-        if (entries == 0 && count > 0 || leaf.kind() == Leaf.Kind.TEXT && into.eachOnce) {
+        if (entries == 0 && count > 0 || leaf.isText() && into.eachOnce) {
             throw new IOException("a page refers to a dictionary that is missing");
         }
         ensureIds(into, count);

@@ -129,7 +129,7 @@ public final class ExpandedSize {
                 rows.readDictionary(field, 1, offsets);
                 readIds(rows, field);
                 Arrays.setAll(rowBytes, row -> rowBytes[row] + bytesOfIds(starts[row], starts[row + 1]));
-            } else if (field.getDictionary() == null && leaf.kind() == Leaf.Kind.TEXT) {
+            } else if (field.getDictionary() == null && leaf.isText()) {
                 follow(rows, field, starts);
                 Arrays.setAll(rowBytes, row -> rowBytes[row] + starts[row + 1] - starts[row]);
             }

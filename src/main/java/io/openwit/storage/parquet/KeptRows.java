@@ -68,7 +68,7 @@ final class KeptRows {
         part.texts = all.texts;
         part.textOffsets = all.textOffsets;
         part.textBytes = all.textBytes;
-        if (leaf.kind() == Leaf.Kind.TEXT && part.ids.length < all.count) {
+        if (leaf.isText() && part.ids.length < all.count) {
             part.ids = new int[all.count];
         }
         if (part.numbers.length < all.count * leaf.width() + Bytes.SLACK) {
@@ -90,7 +90,7 @@ final class KeptRows {
     }
 
     private void addValues(Leaf leaf, LeafValues all, boolean eachOnce, int from, int count) {
-        if (leaf.kind() == Leaf.Kind.TEXT) {
+        if (leaf.isText()) {
             for (int i = 0; i < count; i++) {
                 part.ids[part.count + i] = eachOnce ? from + i : all.ids[from + i];
             }

@@ -4,11 +4,11 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.apache.parquet.format.RowGroup;
 
 /// Copies the rows of local files of any release into one file with the layout of the lake. Each value keeps its bits,
@@ -76,7 +76,7 @@ public final class LakeCopy implements AutoCloseable {
                     return choose(columns, group, choice);
                 });
                 if (!chosen.isEmpty()) {
-                    out.writeGroup(new ChosenRows(columns, group, chosen));
+                    out.writeGroup(chosenRows(columns, group, chosen));
                 }
             }
         }
@@ -103,24 +103,19 @@ public final class LakeCopy implements AutoCloseable {
     private BitSet choose(LocalColumns columns, RowGroup group, Choice choice) throws IOException {
         columns.read(group, local.leaf(ParquetSchema.BATCH_ID), values);
         BitSet chosen = new BitSet();
-        int lastText = -1;
         boolean isTaken = false;
         for (int row = 0; row < values.rows; row++) {
-            int text = values.eachOnce ? row : values.ids[row];
-            if (text != lastText) {
-                isTaken = choice.takes(batchOf(text));
-                lastText = text;
+            if (!values.repeats(row)) {
+                isTaken = choice.takes(batchOf(row));
             }
             chosen.set(row, isTaken);
         }
         return chosen;
     }
 
-    private BatchId batchOf(int text) throws IOException {
-        int from = values.textOffsets[text];
+    private BatchId batchOf(int row) throws IOException {
         try {
-            return BatchId.parse(
-                    new String(values.textBytes, from, values.textOffsets[text + 1] - from, StandardCharsets.US_ASCII));
+            return BatchId.parse(values.text(row));
         } catch (IllegalArgumentException e) {
             throw new IOException("a row has no valid batch_id: " + e.getMessage(), e);
         }
@@ -144,58 +139,35 @@ public final class LakeCopy implements AutoCloseable {
     }
 
     /// Some rows of a local row group.
-    private final class ChosenRows implements RowSource {
-
-        private final LocalColumns columns;
-        private final RowGroup group;
-        private final BitSet chosen;
-
-        ChosenRows(LocalColumns columns, RowGroup group, BitSet chosen) {
-            this.columns = columns;
-            this.group = group;
-            this.chosen = chosen;
-        }
-
-        @Override
-        public int rows() {
-            return chosen.cardinality();
-        }
-
-        /// Earlier releases did not measure it. Their row groups count as too wide to be merged with others.
-        @Override
-        public Expansion expansion() {
-            return Expansion.of(group)
-                    .orElseGet(() -> new Expansion(group.getTotal_byte_size(), RowGroups.MAX_WIDE_BYTES + 1, true));
-        }
-
-        @Override
-        public boolean keepsDictionary(Leaf leaf) {
-            return leaf.kind() == Leaf.Kind.TEXT
-                    && expansion().isRepetitive()
-                    && LocalColumns.column(group, leaf).isSetDictionary_page_offset();
-        }
-
-        @Override
-        public void read(Leaf leaf, Sink sink) throws IOException {
+    private RowSource chosenRows(LocalColumns columns, RowGroup group, BitSet chosen) {
+        int rows = chosen.cardinality();
+        // Earlier releases did not measure it. Their row groups count as too wide to be merged with others.
+        Expansion expansion = Expansion.of(group)
+                .orElseGet(() -> new Expansion(group.getTotal_byte_size(), RowGroups.MAX_WIDE_BYTES + 1, true));
+        Predicate<Leaf> hasDictionary =
+                leaf -> leaf.isText() && LocalColumns.column(group, leaf).isSetDictionary_page_offset();
+        return new RowSource(rows, expansion, hasDictionary, (leaf, sink) -> {
             guard.check();
             switch (leaf.content()) {
-                case SEALED, BATCH_ID -> readChosen(local.leaves().get(leaf.number()), values);
-                case EVENT_TIME -> added.eventTimes(local.signal(), this::readChosen, rows(), values);
-                case BATCH_DAY -> AddedLeaves.repeat(day, rows(), values);
+                case SEALED, BATCH_ID -> readChosen(columns, group, chosen, local.leaves().get(leaf.number()), values);
+                case EVENT_TIME -> added.eventTimes(
+                        local.signal(), (time, into) -> readChosen(columns, group, chosen, time, into), rows, values);
+                case BATCH_DAY -> AddedLeaves.repeat(day, rows, values);
             }
             sink.take(values);
-        }
+        });
+    }
 
-        private void readChosen(Leaf leaf, LeafValues into) throws IOException {
-            var _ = ofSource(() -> {
-                columns.read(group, leaf, into);
-                return into;
-            });
-            if (into.rows != rows()) {
-                BitSet removed = (BitSet) chosen.clone();
-                removed.flip(0, into.rows);
-                KeptRows.remove(leaf, into, removed);
-            }
+    private static void readChosen(LocalColumns columns, RowGroup group, BitSet chosen, Leaf leaf, LeafValues into)
+            throws IOException {
+        var _ = ofSource(() -> {
+            columns.read(group, leaf, into);
+            return into;
+        });
+        if (into.rows != chosen.cardinality()) {
+            BitSet removed = (BitSet) chosen.clone();
+            removed.flip(0, into.rows);
+            KeptRows.remove(leaf, into, removed);
         }
     }
 }

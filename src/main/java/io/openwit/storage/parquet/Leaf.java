@@ -3,6 +3,7 @@ package io.openwit.storage.parquet;
 import java.util.List;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.parquet.format.Type;
 
 /// A column of a Parquet file, which has values and no members.
 ///
@@ -40,6 +41,22 @@ record Leaf(
         /// An id of [Leaf#width] bytes.
         FIXED,
         TEXT
+    }
+
+    /// The type of its values in the file.
+    Type type() {
+        return switch (kind) {
+            case BOOLEAN -> Type.BOOLEAN;
+            case INT32 -> Type.INT32;
+            case INT64 -> Type.INT64;
+            case DOUBLE -> Type.DOUBLE;
+            case FIXED -> hasIdLengths() ? Type.BYTE_ARRAY : Type.FIXED_LEN_BYTE_ARRAY;
+            case TEXT -> Type.BYTE_ARRAY;
+        };
+    }
+
+    boolean isText() {
+        return kind == Kind.TEXT;
     }
 
     /// Whether each row has one value or a null.

@@ -1,5 +1,7 @@
 package io.openwit.storage.parquet;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Arrays;
 
 /// The values of a [Leaf] in some consecutive rows, with their levels.
@@ -54,6 +56,16 @@ final class LeafValues {
             row++;
         } while (value < values);
         return new Place(row, slot, value);
+    }
+
+    String text(int value) {
+        int text = eachOnce ? value : ids[value];
+        return new String(textBytes, textOffsets[text], textOffsets[text + 1] - textOffsets[text], UTF_8);
+    }
+
+    /// Whether a value refers to the same text as the one before it.
+    boolean repeats(int value) {
+        return value > 0 && !eachOnce && ids[value] == ids[value - 1];
     }
 
     /// Makes room for the levels of this many slots.

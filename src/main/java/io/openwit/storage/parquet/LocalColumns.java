@@ -92,7 +92,7 @@ final class LocalColumns {
             reader.read(in, file, group, leaf, into);
             return;
         }
-        if (column(group, leaf).getType() != typeInFirstRelease(leaf)) {
+        if (column(group, leaf).getType() != (leaf.kind() == Leaf.Kind.FIXED ? Type.BYTE_ARRAY : leaf.type())) {
             throw new IOException(file + ": column " + leaf + " has a type that no release has written");
         }
         int[] levels = localLevels(leaf);
@@ -121,16 +121,6 @@ final class LocalColumns {
             level += local.get(step) ? 1 : 0;
         }
         return levels.add(level).build().toArray();
-    }
-
-    private static Type typeInFirstRelease(Leaf leaf) {
-        return switch (leaf.kind()) {
-            case BOOLEAN -> Type.BOOLEAN;
-            case INT32 -> Type.INT32;
-            case INT64 -> Type.INT64;
-            case DOUBLE -> Type.DOUBLE;
-            case FIXED, TEXT -> Type.BYTE_ARRAY;
-        };
     }
 
     /// Numbers are read like local ids, which may have a dictionary, and ids like those of the lake.

@@ -3,7 +3,6 @@ package io.openwit.storage.parquet;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -47,7 +46,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
                 if (removed.isEmpty()) {
                     out.copyGroup(in, file, group, pages);
                 } else if (removed.cardinality() < group.getNum_rows()) {
-                    out.writeGroup(new Remainder(source, group, removed));
+                    out.writeGroup(remainder(source, group, removed));
                 }
             }
             return out.finish(source.footer.metadata());
@@ -97,51 +96,29 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
             BitSet rows = new BitSet();
             boolean goes = false;
             for (int row = 0; row < tenants.rows; row++) {
-                if (row == 0 || !repeats(tenants, row) || !repeats(batches, row)) {
-                    goes = choice.removes(text(tenants, row), text(batches, row));
+                if (!tenants.repeats(row) || !batches.repeats(row)) {
+                    goes = choice.removes(tenants.text(row), batches.text(row));
                 }
                 rows.set(row, goes);
             }
-            return new Chosen(rows, rows.isEmpty() ? Optional.empty() : Optional.of(text(batches, rows.nextSetBit(0))));
-        }
-
-        private static boolean repeats(LeafValues column, int row) {
-            return !column.eachOnce && column.ids[row] == column.ids[row - 1];
-        }
-
-        private static String text(LeafValues column, int row) {
-            int text = column.eachOnce ? row : column.ids[row];
-            int from = column.textOffsets[text];
-            return new String(column.textBytes, from, column.textOffsets[text + 1] - from, StandardCharsets.UTF_8);
+            return new Chosen(rows, rows.isEmpty() ? Optional.empty() : Optional.of(batches.text(rows.nextSetBit(0))));
         }
     }
 
-    /// A row group without some of its rows.
-    private record Remainder(Source source, RowGroup group, BitSet removed) implements RowSource {
-        @Override
-        public int rows() {
-            return (int) group.getNum_rows() - removed.cardinality();
-        }
-
-        /// That of all rows, which is an upper limit.
-        @Override
-        public Expansion expansion() {
-            return Expansion.of(group).orElse(Expansion.NONE);
-        }
-
-        /// The dictionary cannot become larger than it was.
-        @Override
-        public boolean keepsDictionary(Leaf leaf) {
-            List<PageEncodingStats> pages = group.getColumns().get(leaf.number()).getMeta_data().getEncoding_stats();
-            return expansion().isRepetitive() && leaf.kind() == Leaf.Kind.TEXT && pages != null && pages.stream()
-                    .noneMatch(each -> each.getPage_type() == PageType.DATA_PAGE
-                            && each.getEncoding() == Encoding.PLAIN);
-        }
-
-        @Override
-        public void read(Leaf leaf, Sink sink) throws IOException {
+    /// A row group without some of its rows. It keeps the expansion of all rows, which is an upper limit.
+    private static RowSource remainder(Source source, RowGroup group, BitSet removed) {
+        int rows = (int) group.getNum_rows() - removed.cardinality();
+        Expansion expansion = Expansion.of(group).orElse(Expansion.NONE);
+        return new RowSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, sink) -> {
             source.read(group, leaf, source.values);
             source.kept.pass(leaf, source.values, removed, sink);
-        }
+        });
+    }
+
+    /// Such a dictionary cannot become larger than it was.
+    private static boolean isInDictionary(RowGroup group, Leaf leaf) {
+        List<PageEncodingStats> pages = LocalColumns.column(group, leaf).getEncoding_stats();
+        return leaf.isText() && pages != null && pages.stream()
+                .noneMatch(each -> each.getPage_type() == PageType.DATA_PAGE && each.getEncoding() == Encoding.PLAIN);
     }
 }

@@ -171,31 +171,13 @@ public final class ParquetMerge implements AutoCloseable {
         if (small.size() == 1) {
             copy(small.getFirst());
         } else if (!small.isEmpty()) {
-            out.writeGroup(new RowSource() {
-                @Override
-                public int rows() {
-                    return (int) smallSize.rows;
+            out.writeGroup(new RowSource((int) smallSize.rows, smallSize.expansion, Leaf::isText, (leaf, sink) -> {
+                checkStopping();
+                for (Part part : small) {
+                    reader.read(part.in, part.file, part.group, leaf, values);
+                    sink.take(values);
                 }
-
-                @Override
-                public Expansion expansion() {
-                    return smallSize.expansion;
-                }
-
-                @Override
-                public boolean keepsDictionary(Leaf leaf) {
-                    return smallSize.expansion.isRepetitive() && leaf.kind() == Leaf.Kind.TEXT;
-                }
-
-                @Override
-                public void read(Leaf leaf, Sink sink) throws IOException {
-                    checkStopping();
-                    for (Part part : small) {
-                        reader.read(part.in, part.file, part.group, leaf, values);
-                        sink.take(values);
-                    }
-                }
-            });
+            }));
         }
         small.clear();
         smallSize = Size.NONE;

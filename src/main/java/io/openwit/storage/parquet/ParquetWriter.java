@@ -105,42 +105,25 @@ public final class ParquetWriter implements Closeable {
     /// @param slices with at least one row
     void writeGroup(List<Slice> slices) throws IOException {
         Expansion expansion = slices.stream().map(Slice::expansion).reduce(Expansion.NONE, Expansion::plus);
-        writeGroup(new RowSource() {
-            @Override
-            public int rows() {
-                return slices.stream().mapToInt(Slice::rows).sum();
-            }
-
-            @Override
-            public Expansion expansion() {
-                return expansion;
-            }
-
-            @Override
-            public boolean keepsDictionary(Leaf leaf) {
-                return expansion.isRepetitive() && leaf.hasSealedDictionary();
-            }
-
-            @Override
-            public void read(Leaf leaf, Sink sink) throws IOException {
-                LeafValues values = memory.values;
-                for (Slice slice : slices) {
-                    Batch batch = slice.batch;
-                    int rowsAtOnce = batch.rowsIn(BYTES_AT_ONCE);
-                    for (int first = slice.first; first < slice.end; first += rowsAtOnce) {
-                        int count = Math.min(rowsAtOnce, slice.end - first);
-                        switch (leaf.content()) {
-                            case SEALED -> memory.leaves.read(batch.columns, leaf, first, count, values);
-                            case BATCH_ID ->
-                                memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
-                            case EVENT_TIME -> readEventTimes(batch, first, count);
-                            case BATCH_DAY -> AddedLeaves.repeat(batch.day, count, values);
-                        }
-                        sink.take(values);
+        int allRows = slices.stream().mapToInt(Slice::rows).sum();
+        writeGroup(new RowSource(allRows, expansion, Leaf::hasSealedDictionary, (leaf, sink) -> {
+            LeafValues values = memory.values;
+            for (Slice slice : slices) {
+                Batch batch = slice.batch;
+                int rowsAtOnce = batch.rowsIn(BYTES_AT_ONCE);
+                for (int first = slice.first; first < slice.end; first += rowsAtOnce) {
+                    int count = Math.min(rowsAtOnce, slice.end - first);
+                    switch (leaf.content()) {
+                        case SEALED -> memory.leaves.read(batch.columns, leaf, first, count, values);
+                        case BATCH_ID ->
+                            memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
+                        case EVENT_TIME -> readEventTimes(batch, first, count);
+                        case BATCH_DAY -> AddedLeaves.repeat(batch.day, count, values);
                     }
+                    sink.take(values);
                 }
             }
-        });
+        }));
     }
 
     private void readEventTimes(Batch batch, int first, int count) throws IOException {
@@ -154,8 +137,9 @@ public final class ParquetWriter implements Closeable {
         List<ColumnChunk> columns = new ArrayList<>();
         long opened = 0;
         for (Leaf leaf : schema.leaves()) {
-            ChunkBuilder builder = new ChunkBuilder(leaf, source.keepsDictionary(leaf), out, memory.columns);
-            source.read(leaf, builder::append);
+            boolean keepsDictionary = source.expansion().isRepetitive() && source.keepsDictionary().test(leaf);
+            ChunkBuilder builder = new ChunkBuilder(leaf, keepsDictionary, out, memory.columns);
+            source.columns().read(leaf, builder::append);
             ChunkBuilder.Chunk chunk = builder.finish();
             chunks.add(chunk);
             columns.add(new ColumnChunk(0).setMeta_data(chunk.metadata()));

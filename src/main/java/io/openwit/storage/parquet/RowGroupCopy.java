@@ -81,8 +81,6 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
         if (length <= 0 || length > MAX_INDEX_BYTES || at < ParquetFooter.MAGIC_BYTES || at > in.size() - length) {
             throw new IOException("it has no page index, or a damaged one: " + length + " bytes at " + at);
         }
-        byte[] bytes = new byte[length];
-        ParquetFooter.readFully(in, file, at, bytes, length);
-        return new ByteArrayInputStream(bytes);
+        return new ByteArrayInputStream(FileChecksums.bytes(in, file, at, length));
     }
 }

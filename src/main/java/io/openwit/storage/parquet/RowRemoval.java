@@ -1,5 +1,6 @@
 package io.openwit.storage.parquet;
 
+import io.openwit.base.model.BatchId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -10,6 +11,15 @@ public interface RowRemoval {
     interface Choice {
         /// @param batch the text in the file; in a row that another engine has inserted, it may be no batch id
         boolean removes(String tenant, String batch);
+    }
+
+    /// Reads a value of `batch_id`; empty in a row that another engine has inserted.
+    static Optional<BatchId> batchOf(String batch) {
+        try {
+            return Optional.of(BatchId.parse(batch));
+        } catch (IllegalArgumentException _) {
+            return Optional.empty();
+        }
     }
 
     /// The batch of a row that goes; empty if all rows stay.

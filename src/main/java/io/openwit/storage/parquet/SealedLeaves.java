@@ -52,7 +52,7 @@ final class SealedLeaves {
         }
         Field field = leaf.fields().getLast();
         dropNulls(into);
-        if (leaf.kind() == Leaf.Kind.TEXT) {
+        if (leaf.isText()) {
             if (field.getDictionary() == null) {
                 readTexts(rows, field, into);
             } else {

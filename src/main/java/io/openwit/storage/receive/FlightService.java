@@ -110,9 +110,8 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         if (streams.size() > config.limits().streams()) {
             streams.remove(stream);
             // Not RESOURCE_EXHAUSTED, because senders treat that status as a rejection of the batch.
-            call.close(
-                    Status.UNAVAILABLE.withDescription(config.limits().streams() + " streams are open, which is the limit"),
-                    new Metadata());
+            call.close(Status.UNAVAILABLE.withDescription(
+                    config.limits().streams() + " streams are open, which is the limit"), new Metadata());
             return new ServerCall.Listener<>() {};
         }
         call.sendHeaders(new Metadata());

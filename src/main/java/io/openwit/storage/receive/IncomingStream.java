@@ -205,8 +205,8 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         ByteBuffer old = dictionaries.put(dictionary.id(), bytes.flip());
         dictionaryBytes += bytes.remaining() - (old == null ? 0 : old.remaining());
         if (dictionaryBytes > config.limits().batchBytes()) {
-            throw new MalformedBatchException(
-                    "the dictionaries have " + dictionaryBytes + " bytes, the limit is " + config.limits().batchBytes());
+            throw new MalformedBatchException("the dictionaries have " + dictionaryBytes + " bytes, the limit is "
+                    + config.limits().batchBytes());
         }
     }
 

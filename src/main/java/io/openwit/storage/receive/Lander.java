@@ -36,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -73,12 +75,12 @@ public final class Lander implements Stepper, AutoCloseable {
     private final Landings landings;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
+    private final BlockingQueue<Told> told = new ArrayBlockingQueue<>(MAX_TOLD);
 
     private final ReentrantLock lock = new ReentrantLock();
     private final FairLine line = new FairLine(lock);
     private final Condition converted = lock.newCondition();
     private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
-    private final ArrayDeque<Told> told = new ArrayDeque<>();
     private long bytesInFlight;
 
     /// Streams that wait until rows have been converted to Parquet.
@@ -129,7 +131,7 @@ public final class Lander implements Stepper, AutoCloseable {
     }
 
     /// Waits until there is room for this many bytes, and reserves them. All streams together may hold
-    /// `maxBytesInFlight`, and tenants take turns. They also share `maxPendingRows`, the rows that may wait for
+    /// `Limits.bytesInFlight`, and tenants take turns. They also share the limit for rows that may wait for
     /// conversion to Parquet. The caller returns the bytes with [#giveBack] when the batch is answered.
     ///
     /// @param gone polled while waiting: whether the stream has ended
@@ -204,17 +206,11 @@ public final class Lander implements Stepper, AutoCloseable {
     ///
     /// @param answer called once, on the lander's thread, or at once if too many nodes wait
     public void learn(SenderEpoch sender, Consumer<EpochAnswer> answer) {
-        lock.lock();
-        try {
-            if (told.size() < MAX_TOLD) {
-                told.add(new Told(sender, answer));
-                wakeup.wake();
-                return;
-            }
-        } finally {
-            lock.unlock();
+        if (told.offer(new Told(sender, answer))) {
+            wakeup.wake();
+        } else {
+            answer.accept(new NotNow(MAX_TOLD + " nodes tell their epoch, which is the limit"));
         }
-        answer.accept(new NotNow(MAX_TOLD + " nodes tell their epoch, which is the limit"));
     }
 
     /// Call this before the first batch is offered.
@@ -259,14 +255,8 @@ public final class Lander implements Stepper, AutoCloseable {
     }
 
     private void learn() {
-        List<Told> all;
-        lock.lock();
-        try {
-            all = List.copyOf(told);
-            told.clear();
-        } finally {
-            lock.unlock();
-        }
+        List<Told> all = new ArrayList<>();
+        told.drainTo(all);
         for (Told each : all) {
             NodeId sender = each.sender.sender();
             EpochAnswer answer;
@@ -481,21 +471,10 @@ public final class Lander implements Stepper, AutoCloseable {
     @Override
     public void close() throws IOException {
         learn();
-        for (Waiting waiting : takeAll()) {
-            waiting.answer().accept(new NotNow("storage is stopping"));
+        for (List<Waiting> group = takeGroup(); !group.isEmpty(); group = takeGroup()) {
+            group.forEach(waiting -> waiting.answer().accept(new NotNow("storage is stopping")));
         }
         landings.close("shutdown");
-    }
-
-    private List<Waiting> takeAll() {
-        lock.lock();
-        try {
-            List<Waiting> all = new ArrayList<>(queue);
-            queue.clear();
-            return all;
-        } finally {
-            lock.unlock();
-        }
     }
 
     /// Wakes the streams that wait in [#awaitRoom]. Called after each conversion.

@@ -56,13 +56,9 @@ final class Engine implements AutoCloseable {
     /// @throws SQLException the library cannot be loaded, or rejects a setting
     static Engine open(StorageConfig config, Path parquet, Path temporary) throws SQLException, IOException {
         long memory = config.sqlMemoryBytes();
-        Properties settings = new Properties();
-        settings.setProperty("memory_limit", (memory >> 20) + "MiB");
-        settings.setProperty("threads", "" + config.get(StorageSettings.STORAGE_SQL_THREADS));
+        Properties settings = settings(memory, config.get(StorageSettings.STORAGE_SQL_THREADS));
         settings.setProperty("temp_directory", temporary.resolve("spill").toString());
         settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
-        settings.setProperty("autoinstall_known_extensions", "false");
-        settings.setProperty("autoload_known_extensions", "false");
         DuckDBConnection root = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
         new UnpackedLibraries(Path.of(System.getProperty("java.io.tmpdir"))).removeLoaded(Path.of("/proc/self/maps"));
         try {
@@ -83,6 +79,32 @@ final class Engine implements AutoCloseable {
             root.close();
             throw e;
         }
+    }
+
+    /// Opens a database apart from that of the queries, for files of other engines. It has one thread and no spill.
+    ///
+    /// @param allowance the setting that names all it can reach: `allowed_paths` or `allowed_directories`
+    static DuckDBConnection apart(long memoryBytes, String allowance, String path) throws SQLException {
+        Properties settings = settings(memoryBytes, 1);
+        settings.setProperty("temp_directory", "");
+        DuckDBConnection engine = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
+        try {
+            execute(engine, "set " + allowance + " = [" + text(path) + "]");
+            execute(engine, "set enable_external_access = false");
+            return engine;
+        } catch (SQLException e) {
+            engine.close();
+            throw e;
+        }
+    }
+
+    private static Properties settings(long memoryBytes, int threads) {
+        Properties settings = new Properties();
+        settings.setProperty("memory_limit", (memoryBytes >> 20) + "MiB");
+        settings.setProperty("threads", "" + threads);
+        settings.setProperty("autoinstall_known_extensions", "false");
+        settings.setProperty("autoload_known_extensions", "false");
+        return settings;
     }
 
     /// Creates an empty table with the columns of a signal. Its times have no zone, as in files of earlier releases.

@@ -19,12 +19,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BaseIntVector;
 import org.apache.arrow.vector.BaseLargeVariableWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthViewVector;
-import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.DateDayVector;
 import org.apache.arrow.vector.DecimalVector;
@@ -32,17 +33,11 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.FixedSizeBinaryVector;
 import org.apache.arrow.vector.Float4Vector;
 import org.apache.arrow.vector.Float8Vector;
-import org.apache.arrow.vector.IntVector;
 import org.apache.arrow.vector.LargeVarBinaryVector;
 import org.apache.arrow.vector.NullVector;
-import org.apache.arrow.vector.SmallIntVector;
 import org.apache.arrow.vector.TimeMicroVector;
 import org.apache.arrow.vector.TimeNanoVector;
 import org.apache.arrow.vector.TimeStampVector;
-import org.apache.arrow.vector.TinyIntVector;
-import org.apache.arrow.vector.UInt1Vector;
-import org.apache.arrow.vector.UInt2Vector;
-import org.apache.arrow.vector.UInt4Vector;
 import org.apache.arrow.vector.UInt8Vector;
 import org.apache.arrow.vector.VarBinaryVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -52,7 +47,6 @@ import org.apache.arrow.vector.complex.MapVector;
 import org.apache.arrow.vector.complex.StructVector;
 import org.apache.arrow.vector.dictionary.Dictionary;
 import org.apache.arrow.vector.ipc.ArrowReader;
-import org.apache.arrow.vector.types.TimeUnit;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.DictionaryEncoding;
 import org.duckdb.DuckDBResultSet;
@@ -223,15 +217,8 @@ final class ResultRows {
     /// The value as an integer, or as text if its type is not an integer.
     private static Object integer(FieldVector vector, int i) {
         return switch (vector) {
-            case BigIntVector v -> v.get(i);
-            case IntVector v -> (long) v.get(i);
-            case SmallIntVector v -> (long) v.get(i);
-            case TinyIntVector v -> (long) v.get(i);
-            case UInt1Vector v -> (long) (v.get(i) & 0xff);
-            case UInt2Vector v -> (long) v.get(i);
-            case UInt4Vector v -> Integer.toUnsignedLong(v.get(i));
-            case UInt8Vector v ->
-                v.get(i) >= 0 ? (Object) v.get(i) : new BigInteger(Long.toUnsignedString(v.get(i)));
+            case UInt8Vector v when v.get(i) < 0 -> new BigInteger(Long.toUnsignedString(v.get(i)));
+            case BaseIntVector v -> v.getValueAsLong(i);
             default -> String.valueOf(vector.getObject(i));
         };
     }
@@ -249,21 +236,14 @@ final class ResultRows {
         if (value == Long.MAX_VALUE || value == -Long.MAX_VALUE || value == Long.MIN_VALUE) {
             return value;
         }
-        TimeUnit unit = ((ArrowType.Timestamp) times.getField().getType()).getUnit();
-        long factor =
-                switch (unit) {
-                    case SECOND -> 1_000_000_000;
-                    case MILLISECOND -> 1_000_000;
-                    case MICROSECOND -> 1_000;
-                    case NANOSECOND -> 1;
-                };
-        long high = Math.multiplyHigh(value, factor);
-        long low = value * factor;
-        if (high != low >> 63) {
-            // The time is outside the range of 64-bit nanoseconds.
-            return value > 0 ? Long.MAX_VALUE : -Long.MAX_VALUE;
-        }
-        return low;
+        TimeUnit unit = switch (((ArrowType.Timestamp) times.getField().getType()).getUnit()) {
+            case SECOND -> TimeUnit.SECONDS;
+            case MILLISECOND -> TimeUnit.MILLISECONDS;
+            case MICROSECOND -> TimeUnit.MICROSECONDS;
+            case NANOSECOND -> TimeUnit.NANOSECONDS;
+        };
+        // A time outside the range of 64-bit nanoseconds becomes infinite.
+        return Math.max(-Long.MAX_VALUE, unit.toNanos(value));
     }
 
     private Map<String, @Nullable Object> map(MapVector map, int i, ArrowReader dictionaries)

@@ -66,7 +66,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Clocks clocks;
     private final BufferAllocator allocator;
     private final Semaphore slots;
-    private final QueryThreads threads;
+    private final QueryThreads threads = new QueryThreads();
 
     /// Guards the engine.
     private final ReentrantLock lock = new ReentrantLock();
@@ -86,7 +86,6 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         this.clocks = store.clocks;
         this.allocator = allocator;
         this.slots = new Semaphore(config.limits().queries());
-        this.threads = new QueryThreads(Thread.ofPlatform());
         metrics = store.telemetry.metrics();
         Stream.concat(Stream.of(OK, ABORTED), Stream.of(Reason.values()).map(SqlStore::label))
                 .forEach(metrics.queries::initLabelValues);
@@ -214,7 +213,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new QueryFailedException(BUSY, config.limits().queries() + " queries are already running; try again later");
+        throw new QueryFailedException(
+                BUSY, config.limits().queries() + " queries are already running; try again later");
     }
 
     private Engine current() throws QueryFailedException {

@@ -107,7 +107,8 @@ class WrongClockTest {
     }
 
     private Path metadata() throws IOException {
-        return Path.of(URI.create(lake.lake.tables().load(Signal.LOGS).metadata().metadataFileLocation()));
+        LakeTable table = lake.lake.tables().load(Signal.LOGS);
+        return Path.of(URI.create(LakeTable.metadataOf(table.iceberg()).metadataFileLocation()));
     }
 
     private void execute(String sql) throws IOException {

@@ -9,7 +9,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.bench.BenchBatches;
 import io.openwit.guards.Effort;
-import io.openwit.storage.sql.rewrite.SqlRowRemoval;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

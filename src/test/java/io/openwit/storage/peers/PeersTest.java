@@ -8,16 +8,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.handoff.TestClocks;
+import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
+import io.openwit.storage.SealedLogs;
+import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
+import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
@@ -33,6 +39,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,13 +99,34 @@ class PeersTest {
     }
 
     @Test
+    void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
+        TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
+        Store store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
+        nodes.lake.database.change(
+                connection -> Sql.execute(connection, "update openwit_lake_peers set seen_at = '2000-01-01'"));
+        Announcer announcer = new Announcer(store, nodes.lake.lake, new Random(1), Runnable::run);
+        announcer.open(0);
+
+        for (int seconds : List.of(30, 40, 30, 30)) {
+            assertThat(table.all()).hasSize(2);
+            clocks.advanceMillis(seconds * 1_000L);
+            announcer.step();
+        }
+
+        assertThat(table.all()).extracting(Peer::node).containsExactly(nodes.lake.lake.node());
+    }
+
+    @Test
     void onlyTheSecretOpensTheLandedRows() throws Exception {
         StorageSetup config = nodes.config("s1");
         nodes.start("s1", config, Optional.of("token-of-a-sender"::equals));
         Peer announced = table.all().getFirst();
 
         try (PeerCall call = new PeerCall(announced, config.peers(), "copies")) {
-            assertThat(call.next()).isEmpty();
+            for (var piece = call.next(); piece.isPresent(); piece = call.next()) {
+                assertThat(piece.get().text()).isEqualTo(PeerMessages.ALIVE);
+            }
         }
         for (String wrong : List.of("token-of-a-sender", "")) {
             Peer peer = new Peer(announced.node(), announced.host(), announced.port(), false, wrong);

@@ -122,7 +122,7 @@ class LanderTest {
     void aTenantGetsRoomBeforeTheFloodOfAnother() throws Exception {
         List<String> order = Collections.synchronizedList(new ArrayList<>());
         List<Thread> streams = new ArrayList<>();
-        long all = store.config.limits().bytesInFlight();
+        long all = RunningStorage.config(dir).read().limits().bytesInFlight();
         try (Lander lander = lander()) {
             lander.awaitRoom(new TenantId("flood"), all, () -> false);
             for (int i = 0; i < 20; i++) {

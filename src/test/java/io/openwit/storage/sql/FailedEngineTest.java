@@ -20,7 +20,8 @@ class FailedEngineTest {
     @Test
     void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        try (Store store = Store.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        try (Store store = Store.open(
+                new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 LandedCopies copies = new LandedCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator)) {

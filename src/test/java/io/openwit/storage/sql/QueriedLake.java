@@ -132,7 +132,8 @@ public final class QueriedLake implements AutoCloseable {
             }
             return result;
         });
-        return new Lake(plain.node(), plain.config(), objects, plain.ledger(), queries, plain.postgres(), plain.tables());
+        return new Lake(
+                plain.node(), plain.config(), objects, plain.ledger(), queries, plain.postgres(), plain.tables());
     }
 
     private static <T> T around(Class<T> type, T target, Around around) {

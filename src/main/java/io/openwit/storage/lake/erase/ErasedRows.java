@@ -138,20 +138,12 @@ public final class ErasedRows implements RowRemoval.Choice {
     /// A row without a batch id comes from another engine, and goes too.
     @Override
     public boolean removes(String rowTenant, String batch) {
-        return rowTenant.equals(tenant.value()) && idOf(batch).map(this::removes).orElse(true);
+        return rowTenant.equals(tenant.value()) && RowRemoval.batchOf(batch).map(this::removes).orElse(true);
     }
 
     private boolean removes(BatchId id) {
         BatchId cut = freshCuts.get(id.node());
         boolean isDecidedByCut = cut != null && (id.epoch() > cut.epoch() || Run.of(id).equals(Run.of(cut)));
         return erased.covers(tenant, id) || (!isDecidedByCut && isEarlier.test(id));
-    }
-
-    static Optional<BatchId> idOf(String batch) {
-        try {
-            return Optional.of(BatchId.parse(batch));
-        } catch (IllegalArgumentException _) {
-            return Optional.empty();
-        }
     }
 }

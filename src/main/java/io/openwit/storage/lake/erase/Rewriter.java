@@ -18,6 +18,7 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
+import io.openwit.storage.lake.scan.Download;
 import io.openwit.storage.parquet.ParquetFilter;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.RowRemoval;
@@ -25,7 +26,6 @@ import io.openwit.storage.parquet.RowRemoval.Choice;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.LinkedHashMap;
@@ -36,10 +36,8 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.apache.iceberg.DataFile;
-import org.apache.iceberg.DataFiles;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.FileScanTask;
-import org.apache.iceberg.Metrics;
 import org.apache.iceberg.RewriteFiles;
 import org.apache.iceberg.SnapshotUpdate;
 
@@ -52,8 +50,6 @@ public final class Rewriter {
     static final int MAX_COMMIT_FILES = 32;
 
     private static final long MAX_COMMIT_BYTES = 256L << 20;
-
-    private static final int COPY_BYTES = 256 << 10;
 
     final Lake lake;
     final Clocks clocks;
@@ -200,16 +196,7 @@ public final class Rewriter {
                 old.url().bucket(), key.substring(0, key.lastIndexOf('/') + 1) + newName() + ParquetFile.SUFFIX);
         lake.objects().put(url, ObjectContent.of(store.layout.disk(), file));
         LakePartition any = new LakePartition(table.signal(), LocalDate.EPOCH, 0);
-        DataFile bounded = table.entryOf(LakeFile.of(any, url, footer));
-        return DataFiles.builder(table.iceberg().specs().get(old.file.specId()))
-                .withPath(url.toString())
-                .withFormat(FileFormat.PARQUET)
-                .withPartition(old.file.partition())
-                .withFileSizeInBytes(footer.fileBytes())
-                .withMetrics(new Metrics(
-                        footer.rows(), null, bounded.valueCounts(), bounded.nullValueCounts(), null,
-                        bounded.lowerBounds(), bounded.upperBounds()))
-                .build();
+        return table.entryOf(LakeFile.of(any, url, footer), old.file.specId(), old.file.partition());
     }
 
     /// The batch of a chosen row in any object.
@@ -226,13 +213,7 @@ public final class Rewriter {
     private RowRemoval download(LakeTable table, ObjectUrl url, Path to) throws IOException {
         Disk disk = store.layout.disk();
         try (InputStream in = lake.objects().read(url, 0); DiskFile out = disk.create(to)) {
-            byte[] bytes = new byte[COPY_BYTES];
-            long at = 0;
-            for (int count = in.readNBytes(bytes, 0, COPY_BYTES); count > 0;
-                    count = in.readNBytes(bytes, 0, COPY_BYTES)) {
-                out.write(new ByteBuffer[] {ByteBuffer.wrap(bytes, 0, count)}, 1, at);
-                at += count;
-            }
+            Download.copy(in, out, Long.MAX_VALUE, () -> {});
         }
         metrics.filesSearched.inc();
         try {

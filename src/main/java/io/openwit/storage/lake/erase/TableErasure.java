@@ -11,6 +11,7 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.erase.Rewriter.Live;
 import io.openwit.storage.lake.erase.Rewriter.Result;
+import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -260,7 +261,7 @@ final class TableErasure {
         } catch (DamagedFileException e) {
             return isAffectedIfUnreadable(object, e);
         }
-        Optional<BatchId> id = batch.flatMap(ErasedRows::idOf);
+        Optional<BatchId> id = batch.flatMap(RowRemoval::batchOf);
         Matcher day = DAY.matcher(url.key());
         if (id.isPresent() && day.find()) {
             // Another node may be about to publish the file. It then begins again, and leaves this batch out.

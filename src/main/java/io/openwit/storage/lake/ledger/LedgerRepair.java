@@ -66,7 +66,8 @@ public final class LedgerRepair {
 
     /// Lets the next repair begin above a table's mark, which an earlier repair has taken from a clock that was ahead.
     public void raiseCounterAbove(long mark) throws IOException {
-        var _ = locked(connection -> Sql.of(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED).update());
+        var _ = locked(connection -> Sql.of(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED)
+                .update());
     }
 
     /// Fails if a later repair has begun.
@@ -117,7 +118,8 @@ public final class LedgerRepair {
             for (Signal signal : Signal.values()) {
                 Sql.of(connection, """
                         insert into openwit_lake_pruned values (?, ?)
-                        on conflict (signal) do update set number = excluded.number""", signal.label(), number).update();
+                        on conflict (signal) do update set number = excluded.number""", signal.label(), number)
+                        .update();
             }
             return Sql.of(connection, "update openwit_lake set set_back = null").update();
         });
@@ -125,7 +127,8 @@ public final class LedgerRepair {
 
     private <T> T locked(MetadataDatabase.Query<T> query) throws IOException {
         Optional<T> result = ledger.transaction(connection -> {
-            long latest = Sql.of(connection, "select repaired from openwit_lake for update").value(Long.class).orElse(0L);
+            long latest = Sql.of(connection, "select repaired from openwit_lake for update")
+                    .value(Long.class).orElse(0L);
             return latest == number ? Optional.of(query.run(connection)) : Optional.empty();
         });
         return result.orElseThrow(() -> new IOException("another repair has begun, or Postgres was restored again"));

@@ -60,6 +60,7 @@ public final class NodeTable {
 
     /// Whether any batch of the run is claimed.
     public boolean hasClaims(Run run) throws IOException {
-        return ledger.value(String.class, "select run from openwit_lake_claims where run = ? limit 1", run.toString()).isPresent();
+        return ledger.value(String.class, "select run from openwit_lake_claims where run = ? limit 1", run.toString())
+                .isPresent();
     }
 }

@@ -93,8 +93,8 @@ public final class PostgresLedger implements Ledger {
             if (!claims.claimed(publication.unclaimed()).isEmpty()) {
                 return OptionalLong.empty();
             }
-            long number = Sql.of(connection, "update openwit_lake set number = number + 1 returning number").value(Long.class)
-                    .orElseThrow();
+            long number = Sql.of(connection, "update openwit_lake set number = number + 1 returning number")
+                    .value(Long.class).orElseThrow();
             claims.claim(publication.claims());
             new FileTable(connection).add(number, publication.files());
             Sql.of(connection, """

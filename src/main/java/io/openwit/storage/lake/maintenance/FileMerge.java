@@ -11,14 +11,13 @@ import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.parquet.FileChecksums;
+import io.openwit.storage.lake.scan.Download;
 import io.openwit.storage.parquet.MergeChoice;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetMerge;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +32,6 @@ import org.apache.iceberg.DataFile;
 /// The sources together, and the result, each take about [MergeChoice#FULL_BYTES] of the disk at most.
 final class FileMerge implements Closeable {
     private static final Logger LOG = Logger.getLogger(FileMerge.class.getName());
-    private static final int BUFFER_BYTES = 256 << 10;
 
     private final Upkeep upkeep;
     private final LakeTable table;
@@ -41,7 +39,6 @@ final class FileMerge implements Closeable {
     private final FileNotes notes;
     private final Disk disk;
     private final Path directory;
-    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     /// A file in the warehouse that is not committed yet, and the files whose rows it has.
     record Merged(LakeFile file, List<DataFile> sources) {}
@@ -113,12 +110,9 @@ final class FileMerge implements Closeable {
     }
 
     private void download(ObjectUrl url, long bytes, Path copy) throws IOException {
-        long at = 0;
+        long at;
         try (DiskFile out = disk.create(copy); InputStream in = open(url)) {
-            for (int count; at <= bytes && (count = in.readNBytes(buffer.array(), 0, BUFFER_BYTES)) > 0; at += count) {
-                upkeep.checkGoingOn();
-                out.write(new ByteBuffer[] {buffer.clear().limit(count)}, 1, at);
-            }
+            at = Download.copy(in, out, bytes, upkeep::checkGoingOn);
         }
         if (at != bytes) {
             // A connection that ends early is no damage.
@@ -145,9 +139,7 @@ final class FileMerge implements Closeable {
         if (!footer.hasChecksums() || !footer.isMergeable(table.columns())) {
             return Optional.empty();
         }
-        try (DiskFile in = disk.openForReading(copy)) {
-            FileChecksums.read(in, copy).verifyBody(in, buffer);
-        }
+        Download.verify(disk, copy, true);
         if (footer.rows() != file.recordCount()) {
             throw new DamagedFileException(copy + " has " + footer.rows() + " rows, expected " + file.recordCount());
         }

@@ -10,6 +10,7 @@ import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import java.io.IOException;
@@ -192,7 +193,7 @@ public final class Maintenance implements Stepper {
                 .set(Double.parseDouble(totals.getOrDefault(SnapshotSummary.TOTAL_DATA_FILES_PROP, "0")));
         metrics.tableBytes.labelValues(signal.label())
                 .set(Double.parseDouble(totals.getOrDefault(SnapshotSummary.TOTAL_FILE_SIZE_PROP, "0")));
-        metrics.tableSnapshots.labelValues(signal.label()).set(References.metadataOf(table).snapshots().size());
+        metrics.tableSnapshots.labelValues(signal.label()).set(LakeTable.metadataOf(table).snapshots().size());
         metrics.tableManifests.labelValues(signal.label())
                 .set(current == null ? 0 : current.allManifests(table.io()).size());
         return false;

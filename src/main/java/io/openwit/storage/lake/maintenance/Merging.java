@@ -126,7 +126,7 @@ final class Merging {
             this.table = table;
             this.began = began;
             snapshotId = table.iceberg().currentSnapshot().snapshotId();
-            firstRecent = References.metadataOf(table.iceberg()).snapshots().stream()
+            firstRecent = LakeTable.metadataOf(table.iceberg()).snapshots().stream()
                     .filter(snapshot -> snapshot.timestampMillis() > began.minus(QUIET).toEpochMilli())
                     .mapToLong(Snapshot::sequenceNumber)
                     .min()

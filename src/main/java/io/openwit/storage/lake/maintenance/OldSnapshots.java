@@ -50,7 +50,7 @@ final class OldSnapshots {
         if (!Sweep.isAllowed(loaded) || table.currentSnapshot() == null) {
             return false;
         }
-        TableMetadata before = References.metadataOf(table);
+        TableMetadata before = LakeTable.metadataOf(table);
         ExpireSnapshots expiry = table.expireSnapshots()
                 .expireOlderThan(firstKeptMillis(table))
                 .cleanupLevel(ExpireSnapshots.CleanupLevel.NONE);

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.apache.iceberg.HasTableOperations;
 import org.apache.iceberg.ManifestFile;
 import org.apache.iceberg.ManifestFiles;
 import org.apache.iceberg.Snapshot;
@@ -45,7 +44,7 @@ final class References {
             page = upkeep.lake().ledger().above(signal, page.getLast().number(), PAGE_PUBLISHES).entries();
         }
         Table table = upkeep.load(signal).iceberg();
-        TableMetadata metadata = metadataOf(table);
+        TableMetadata metadata = LakeTable.metadataOf(table);
         visitor.accept(metadata.metadataFileLocation());
         metadata.previousFiles().forEach(earlier -> visitor.accept(earlier.file()));
         List<String> statistics = new ArrayList<>();
@@ -87,10 +86,6 @@ final class References {
                     manifest.path() + " has " + files.size() + " files, but its list counts " + (added + existing));
         }
         return files;
-    }
-
-    static TableMetadata metadataOf(Table table) {
-        return ((HasTableOperations) table).operations().current();
     }
 
     static void visitStatistics(TableMetadata metadata, Consumer<String> visitor) {

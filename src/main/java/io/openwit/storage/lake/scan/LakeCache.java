@@ -10,6 +10,7 @@ import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.lake.scan.ScanRefusedException.Cause;
 import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.RowGroups.Guard;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -131,7 +132,7 @@ public final class LakeCache implements Stepper {
             try {
                 for (int i = next.getAndIncrement(); i < held.size() && !isClosed.get(); i = next.getAndIncrement()) {
                     Entry entry = held.get(i);
-                    load(entry, uncheckedBytes.addAndGet(-entry.file.bytes()) >= 0, () -> !isClosed.get());
+                    load(entry, uncheckedBytes.addAndGet(-entry.file.bytes()) >= 0, this::checkOpen);
                     if (left.decrementAndGet() == 0) {
                         done.complete(true);
                     }
@@ -140,6 +141,12 @@ public final class LakeCache implements Stepper {
                 done.completeExceptionally(e);
             } finally {
                 leave();
+            }
+        }
+
+        private void checkOpen() throws IOException {
+            if (isClosed.get()) {
+                throw new InterruptedIOException("the download was given up");
             }
         }
 
@@ -276,7 +283,7 @@ public final class LakeCache implements Stepper {
         }
     }
 
-    private void load(Entry entry, boolean checksWhole, BooleanSupplier isWanted) throws IOException {
+    private void load(Entry entry, boolean checksWhole, Guard guard) throws IOException {
         entry.loading.lock();
         try {
             if (entry.isLoaded && isIntact(entry, checksWhole)) {
@@ -286,7 +293,7 @@ public final class LakeCache implements Stepper {
             entry.isLoaded = false;
             // A query that has the damaged copy open must not see it grow again.
             disk.delete(entry.copy);
-            Download.run(objects, entry.file, disk, entry.copy, isWanted);
+            Download.run(objects, entry.file, disk, entry.copy, guard);
             entry.isLoaded = true;
             metrics.cacheReads.labelValues("downloaded").inc();
         } finally {

@@ -202,7 +202,8 @@ final class ImportRound {
         ObjectUrl url = table.newFile(partition, random);
         Path draft = store.layout.temporary().resolve(url.name());
         try (LakeCopy copy = new LakeCopy(
-                store.layout.disk(), draft, table.columns(), partition.day(), limits.columnBytes(), this::goOn)) {
+                store.layout.disk(), draft, table.columns(), partition.day(), limits.columnBytes(),
+                store::checkGoingOn)) {
             BatchRanges names = new BatchRanges();
             for (int groups = 0; groups < MAX_GROUPS && !left.isEmpty();) {
                 Source source = left.remove();
@@ -222,11 +223,5 @@ final class ImportRound {
         }
         uploads.move(draft, url);
         return true;
-    }
-
-    private void goOn() throws IOException {
-        if (store.isStopping()) {
-            throw new IOException("storage is stopping");
-        }
     }
 }

@@ -26,7 +26,7 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.rewrite.SqlRowRemoval;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -108,7 +108,8 @@ final class ErasingStorage implements AutoCloseable {
 
     private Lake withHookedCommits() {
         Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> hooked(((TableIdentifier) arguments[0]).name()));
-        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), lake.postgres(), new LakeTables(
+        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), lake.postgres(),
+                new LakeTables(
                 lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
                 RunningStorage.CLOCKS));
     }

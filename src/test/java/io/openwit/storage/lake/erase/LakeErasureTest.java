@@ -29,7 +29,7 @@ import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.parquet.OpenedBytes;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.sql.rewrite.SqlRowRemoval;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -197,7 +197,8 @@ class LakeErasureTest {
         first.order(3);
         ErasedRows.Cuts order = new ErasedRows.Cuts(ERASED, Instant.EPOCH, List.of());
         return new TableErasure(first.parts, Signal.LOGS,
-                ErasedRows.open(order, first.erasures, first.storage.node.store(), first.parts.rewriter().lake.postgres()));
+                ErasedRows.open(order, first.erasures, first.storage.node.store(),
+                        first.parts.rewriter().lake.postgres()));
     }
 
     private static void finish(TableErasure erasure) throws IOException {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.guards.Effort;
+import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -189,7 +190,7 @@ class DamagedMetadataTest {
     }
 
     private Path replaceInMetadata(String sound, String damaged) throws IOException {
-        Path file = KeptLake.pathOf(References.metadataOf(lake.table()).metadataFileLocation());
+        Path file = KeptLake.pathOf(LakeTable.metadataOf(lake.table()).metadataFileLocation());
         return Files.writeString(file, Files.readString(file, ISO_8859_1).replace(sound, damaged), ISO_8859_1);
     }
 

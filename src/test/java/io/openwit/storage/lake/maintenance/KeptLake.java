@@ -21,6 +21,7 @@ import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.LakeTables.OpenCatalog;
 import io.openwit.storage.lake.ObjectFiles;
@@ -183,7 +184,7 @@ final class KeptLake implements AutoCloseable {
     }
 
     void assertHintIsCurrent() throws IOException {
-        assertThat(References.metadataOf(table()).metadataFileLocation())
+        assertThat(LakeTable.metadataOf(table()).metadataFileLocation())
                 .endsWith("/" + Files.readString(logs.resolve("metadata/version-hint.text")) + ".metadata.json");
     }
 
@@ -224,7 +225,8 @@ final class KeptLake implements AutoCloseable {
                 return hooked(call, test.lake.objects(), method, arguments);
             });
             Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> load((TableIdentifier) arguments[0], objects));
-            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(), test.lake.queries(), test.lake.postgres(),
+            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(), test.lake.queries(),
+                    test.lake.postgres(),
                     new LakeTables(test.config, () -> new OpenCatalog(catalog, () -> {}), objects, clocks));
             upkeep = new Upkeep(lake, store, new SecureRandom(), () -> !holdsLease.get());
             merging = new Merging(upkeep, Signal.LOGS);

@@ -1,4 +1,6 @@
-package io.openwit.storage.sql.rewrite;
+package io.openwit.storage.sql;
+
+import static io.openwit.storage.sql.Engine.text;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.storage.files.OneLine;
@@ -10,14 +12,12 @@ import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.StringJoiner;
 import org.duckdb.DuckDBAppender;
 import org.duckdb.DuckDBConnection;
@@ -28,7 +28,7 @@ import org.duckdb.DuckDBConnection;
 /// @param directory has all files that are read and written
 public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
     /// A row group that needs more fails the call.
-    private static final String MEMORY_LIMIT = "256MiB";
+    private static final long MEMORY_BYTES = 256L << 20;
 
     /// DuckDB keeps a whole row group in memory while it writes.
     private static final int GROUP_ROWS = 20_480;
@@ -66,21 +66,7 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
     }
 
     private Connection open() throws SQLException {
-        Properties settings = new Properties();
-        settings.setProperty("memory_limit", MEMORY_LIMIT);
-        settings.setProperty("threads", "1");
-        settings.setProperty("temp_directory", "");
-        settings.setProperty("autoinstall_known_extensions", "false");
-        settings.setProperty("autoload_known_extensions", "false");
-        Connection engine = DriverManager.getConnection("jdbc:duckdb:", settings);
-        try (Statement statement = engine.createStatement()) {
-            statement.execute("set allowed_directories = [" + text(directory + "/") + "]");
-            statement.execute("set enable_external_access = false");
-            return engine;
-        } catch (SQLException e) {
-            engine.close();
-            throw e;
-        }
+        return Engine.apart(MEMORY_BYTES, "allowed_directories", directory + "/");
     }
 
     /// Fills the table `gone` with the batches that go.
@@ -148,10 +134,6 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
 
     private static String rowsOf(Path file) {
         return "read_parquet(" + text(file.toString()) + ", hive_partitioning = false)";
-    }
-
-    private static String text(String value) {
-        return "'" + value.replace("'", "''") + "'";
     }
 
     private static IOException failure(Path file, SQLException e) {

@@ -22,17 +22,17 @@ import java.util.TreeMap;
 ///
 /// @param batches the missing batches of each partition; empty where they are not known
 /// @param isAnywhere whether further rows of unknown partitions are missing
-public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches,
+public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches,
         boolean isAnywhere) {
     static final String KIND = "missing";
 
     private static final String UNKNOWN = "?";
 
-    static Gap of(Alarm alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
-        return new Gap(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
+    static MissingRows of(Alarm alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
+        return new MissingRows(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
     }
 
-    public static Gap of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
+    public static MissingRows of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
         SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
         for (LandedBatch batch : lost) {
             BatchRanges ranges = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
@@ -40,7 +40,7 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
             // A copy from another node has another id, but the same origin.
             ranges.add(batch.names().getLast());
         }
-        return new Gap(alarm, finding, batches, isAnywhere);
+        return new MissingRows(alarm, finding, batches, isAnywhere);
     }
 
     /// Whether storage can tell by itself when all rows are back.
@@ -58,7 +58,7 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
         return lines;
     }
 
-    static Gap parse(List<String> lines) {
+    static MissingRows parse(List<String> lines) {
         SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
         for (String line : lines.subList(2, lines.size())) {
             if (!line.equals(UNKNOWN)) {
@@ -70,7 +70,7 @@ public record Gap(Alarm alarm, String finding, SortedMap<DayPartition, Optional<
                                 .map(BatchRanges::decode));
             }
         }
-        return new Gap(
+        return new MissingRows(
                 Alarm.ofLabel(lines.get(0)), lines.get(1), batches,
                 lines.size() > 2 && lines.getLast().equals(UNKNOWN));
     }
