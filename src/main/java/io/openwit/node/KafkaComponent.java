@@ -9,14 +9,10 @@ import io.openwit.door.kafka.KafkaClient;
 import io.openwit.door.kafka.KafkaConfig;
 import io.openwit.door.kafka.KafkaFailure;
 import io.openwit.door.kafka.KafkaSettings;
-import io.openwit.door.kafka.KafkaSettings.OffsetReset;
 import io.openwit.door.kafka.KafkaSource;
 import io.openwit.door.kafka.KafkaStatus;
-import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.GatewaySettings;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -28,9 +24,6 @@ public final class KafkaComponent {
     /// The name of the thread that reads Kafka.
     public static final String LOOP = "kafka";
 
-    /// Records may take this fraction of the buffer for requests, because the other doors need the rest.
-    private static final int BUFFER_SHARE = 3;
-
     private final Wiring wiring;
     private final KafkaSource source;
     private final Loops.Group thread;
@@ -41,16 +34,12 @@ public final class KafkaComponent {
     /// @throws CommandException the configuration has a mistake; the message says what to change
     KafkaComponent(Wiring wiring, Gateway gateway, InputLetters letters) throws CommandException {
         this.wiring = wiring;
-        List<TopicRule> topics = KafkaRules.topics(wiring.config());
+        KafkaConfig config = KafkaRules.reading(wiring.config());
         Map<String, String> properties = KafkaRules.properties(wiring.config());
         try {
-            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, config.topics());
             source = new KafkaSource(
-                    new KafkaConfig(
-                            topics,
-                            wiring.get(KafkaSettings.KAFKA_OFFSET_RESET) == OffsetReset.EARLIEST,
-                            wiring.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE,
-                            KafkaRules.commitInterval(properties)),
+                    config,
                     client,
                     gateway,
                     letters,

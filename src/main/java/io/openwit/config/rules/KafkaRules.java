@@ -3,9 +3,11 @@ package io.openwit.config.rules;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.door.kafka.KafkaConfig;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.PayloadFormat;
 import io.openwit.door.kafka.TopicRule;
+import io.openwit.gateway.GatewaySettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,6 +36,9 @@ public final class KafkaRules {
             "auto.offset.reset", "set ingestion.kafka.auto_offset_reset",
             "enable.auto.commit", "remove it, because offsets are committed when their records are in the WAL");
 
+    /// Records may take this fraction of the buffer for requests, because the other doors need the rest.
+    private static final int BUFFER_SHARE = 3;
+
     private KafkaRules() {}
 
     /// The mistakes in `ingestion.kafka.properties` that can be found without a client, one line each.
@@ -60,11 +65,13 @@ public final class KafkaRules {
         return all;
     }
 
-    /// The time between two commits.
-    ///
-    /// @param properties the result of [#properties]
-    public static Duration commitInterval(Map<String, String> properties) {
-        return Duration.ofMillis(Long.parseLong(properties.get(COMMIT_INTERVAL)));
+    /// How the door reads.
+    public static KafkaConfig reading(Config config) {
+        return new KafkaConfig(
+                topics(config),
+                config.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST,
+                config.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE,
+                Duration.ofMillis(Long.parseLong(properties(config).get(COMMIT_INTERVAL))));
     }
 
     /// Reads the rules in `ingestion.kafka.topics`.

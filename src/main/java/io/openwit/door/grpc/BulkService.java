@@ -12,6 +12,7 @@ import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.tls.ServerTls;
+import io.openwit.door.DoorRefusals;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
@@ -34,15 +35,15 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
 
     private final Gateway gateway;
     private final int maxMessageBytes;
-    private final Failures failures;
+    private final DoorRefusals refusals;
     private final Set<ExporterStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
     /// @param maxMessageBytes of one request after decompression by gRPC
-    BulkService(Gateway gateway, int maxMessageBytes, Failures failures) {
+    BulkService(Gateway gateway, int maxMessageBytes, DoorRefusals refusals) {
         this.gateway = gateway;
         this.maxMessageBytes = maxMessageBytes;
-        this.failures = failures;
+        this.refusals = refusals;
     }
 
     ServerServiceDefinition definition() {
@@ -77,7 +78,7 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
                 }
             };
         } catch (RuntimeException | Error e) {
-            return refuse(call, failures.refusal("authentication", e));
+            return refuse(call, refusals.internal("authentication", e));
         }
     }
 
@@ -100,7 +101,7 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
                 Objects.requireNonNullElse(header(headers, OtlpGrpcServer.IDEMPOTENCY_KEY), ""),
                 maxMessageBytes,
                 reception,
-                failures,
+                refusals,
                 streams::remove);
         reception.belongsTo(caller.tenant());
         reception.onExcess(stream);

@@ -12,6 +12,7 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.door.BodyReader;
 import io.openwit.door.BodyReader.Packing;
 import io.openwit.door.CorruptBodyException;
+import io.openwit.door.DoorRefusals;
 import io.openwit.door.LargeBodyException;
 import io.openwit.door.grpc.ArrivingMessage.FramingException;
 import io.openwit.gateway.Encoding;
@@ -85,7 +86,8 @@ final class ExportCall {
     /// What the calls of a server share.
     ///
     /// @param patienceNanos a message that has been arriving for this long is refused if other requests need room
-    record Door(Gateway gateway, BodyReader bodies, Failures failures, Executor virtualThreads, long patienceNanos) {}
+    record Door(
+            Gateway gateway, BodyReader bodies, DoorRefusals refusals, Executor virtualThreads, long patienceNanos) {}
 
     ExportCall(Door door, ExportAnswers answers, CallTimer timer, int stream, ExportHead head) {
         this.door = door;
@@ -275,13 +277,13 @@ final class ExportCall {
             case CorruptBodyException corrupt ->
                 refuse("malformed", new RpcStatus(Code.INVALID_ARGUMENT, corrupt.reason()));
             case FramingException framing -> refuse("malformed", framing.status());
-            default -> refuse(door.failures.of(tenant).refusal(head.signal(), failure));
+            default -> refuse(door.refusals.of(tenant).internal("signal=" + head.signal().label(), failure));
         }
     }
 
     /// Refuses the call and counts that, as the gateway does not see this refusal.
     private void refuse(String reason, RpcStatus refusal) {
-        door.failures.of(tenant).count(reason);
+        door.refusals.of(tenant).count(reason);
         refuse(refusal);
     }
 

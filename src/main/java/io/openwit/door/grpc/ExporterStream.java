@@ -11,6 +11,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
+import io.openwit.door.DoorRefusals;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
@@ -61,7 +62,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     private final String streamKey;
     private final int maxMessageBytes;
     private final Reception reception;
-    private final Failures failures;
+    private final DoorRefusals refusals;
     private final Consumer<ExporterStream> onEnd;
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final AtomicInteger requestsInFlight = new AtomicInteger();
@@ -93,7 +94,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
             String streamKey,
             int maxMessageBytes,
             Reception reception,
-            Failures failures,
+            DoorRefusals refusals,
             Consumer<ExporterStream> onEnd) {
         answers = new AnsweredStream<>(call, this::hasRoom, this::pause);
         this.gateway = gateway;
@@ -102,7 +103,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
         this.streamKey = streamKey;
         this.maxMessageBytes = maxMessageBytes;
         this.reception = reception;
-        this.failures = failures;
+        this.refusals = refusals;
         this.onEnd = onEnd;
     }
 
@@ -135,7 +136,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
         hasRead = false;
         if (idleChecks == MAX_IDLE_CHECKS) {
             if (answers.fail(IDLE, new Metadata())) {
-                failures.of(caller.tenant()).count("overload");
+                refusals.of(caller.tenant()).count("overload");
             }
             reception.reset();
         }
@@ -164,8 +165,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
         try {
             take(message, turn);
         } catch (RuntimeException | Error e) {
-            failures.of(caller.tenant()).refusal("request", e);
-            settle(turn, new Unavailable("internal error; the server has logged it"));
+            settle(turn, new Unavailable(refusals.of(caller.tenant()).internal("request", e).message()));
         } finally {
             reception.taken();
         }
@@ -247,7 +247,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
 
     /// Counts a refusal that the gateway does not see.
     private Rejected refused(Refusal refusal, String detail) {
-        failures.of(caller.tenant()).count(refusal.label());
+        refusals.of(caller.tenant()).count(refusal.label());
         return new Rejected(refusal, detail);
     }
 
@@ -276,14 +276,14 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     /// The stream ends at once, because gRPC would keep the whole message in memory.
     @Override
     public void messageTooLarge() {
-        failures.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
+        refusals.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
         fail(new RpcStatus(
                 RpcStatus.Code.RESOURCE_EXHAUSTED, "a request is larger than " + maxMessageBytes + " bytes"));
     }
 
     @Override
     public void tooMuchAtOnce() {
-        failures.of(caller.tenant()).count("overload");
+        refusals.of(caller.tenant()).count("overload");
         fail(Reception.TOO_MUCH_AT_ONCE);
     }
 

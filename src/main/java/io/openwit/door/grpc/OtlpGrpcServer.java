@@ -14,6 +14,7 @@ import io.openwit.base.net.GrpcPort;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.door.BodyReader;
+import io.openwit.door.DoorRefusals;
 import io.openwit.door.OtlpDoor;
 import io.openwit.gateway.Gateway;
 import java.io.IOException;
@@ -86,7 +87,7 @@ public final class OtlpGrpcServer implements OtlpDoor {
         ExportCall.Door exports = new ExportCall.Door(
                 gateway,
                 new BodyReader(maxMessageBytes),
-                new Failures(SOURCE, telemetry.metrics()),
+                new DoorRefusals(SOURCE, telemetry.metrics()),
                 virtualThreads,
                 patienceNanos);
         ServerCredentials credentials = ServerTls.forGrpc(tls, SOURCE, telemetry.audit());
@@ -110,7 +111,7 @@ public final class OtlpGrpcServer implements OtlpDoor {
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(Codecs.decompressors(maxMessageBytes));
         loops.serve(builder);
-        bulk = new BulkService(gateway, maxMessageBytes, new Failures(BulkService.SOURCE, telemetry.metrics()));
+        bulk = new BulkService(gateway, maxMessageBytes, new DoorRefusals(BulkService.SOURCE, telemetry.metrics()));
         health = new HealthService(Stream.concat(
                 Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
                 Stream.of(GrpcMethod.APPEND_ROWS.service()))

@@ -8,9 +8,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.openwit.base.fairness.FairShares;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.door.DoorRefusals;
 import io.openwit.wire.otlp.answer.RpcStatus;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
@@ -27,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC calls this object on the connection's thread. [#onExcess] is called before the call asks for its message.
 final class Reception extends ServerStreamTracer {
-    static final RpcStatus TOO_MUCH_AT_ONCE = new RpcStatus(
-            RpcStatus.Code.UNAVAILABLE, "too many messages arrive at once", Optional.of(OtlpAnswers.RETRY_DELAY));
+    static final RpcStatus TOO_MUCH_AT_ONCE = DoorRefusals.retryLater("too many messages arrive at once");
 
     /// What a call does when there are too many bytes. If a call has not set this, gRPC closes it with a status.
     interface Excess {

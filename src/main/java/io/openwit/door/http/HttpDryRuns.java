@@ -39,7 +39,7 @@ record HttpDryRuns(DryRun dryRun, HttpRefusals refusals) {
         if (result.outcome() instanceof Accepted accepted) {
             return HttpAnswer.ofJson(DryRunJson.all(signal, result, accepted));
         }
-        refusals.count("dry_run");
+        refusals.counts().count("dry_run");
         return HttpAnswer.of(result.outcome(), signal, true);
     }
 }

@@ -16,6 +16,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.door.BodyReader;
+import io.openwit.door.DoorRefusals;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
@@ -56,7 +57,7 @@ final class HttpExportHandler {
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         this.gateway = gateway;
         browsers = new BrowserAccess(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
-        refusals = new HttpRefusals(telemetry.metrics(), null);
+        refusals = new HttpRefusals(new DoorRefusals(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
         door = new HttpExport.Door(

@@ -6,26 +6,16 @@ import static io.netty.handler.codec.http.HttpResponseStatus.UNSUPPORTED_MEDIA_T
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.Metrics;
+import io.openwit.door.DoorRefusals;
 import io.openwit.gateway.access.Caller;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
-import java.util.Optional;
-import java.util.logging.Level;
-import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
-/// Makes the refusals of the door itself and counts them, as the gateway does not see them. Thread-safe.
-///
-/// @param tenant null before the tenant of a request is known
-record HttpRefusals(Metrics metrics, @Nullable TenantId tenant) {
-    private static final Logger LOG = Logger.getLogger(HttpRefusals.class.getName());
-
+/// The door's own refusals as answers of HTTP. Thread-safe.
+record HttpRefusals(DoorRefusals counts) {
     /// The refusals of one client's requests.
     HttpRefusals of(Caller caller) {
-        return new HttpRefusals(metrics, caller.tenant());
+        return new HttpRefusals(counts.of(caller.tenant()));
     }
 
     HttpAnswer unsupported(String what, boolean json) {
@@ -44,23 +34,16 @@ record HttpRefusals(Metrics metrics, @Nullable TenantId tenant) {
         return refusal("too_large", HttpAnswer.TOO_LARGE, new RpcStatus(Code.RESOURCE_EXHAUSTED, what), json);
     }
 
-    /// Logs a mistake of OpenWit. The client may retry, which it would not do after a 500.
     HttpAnswer internal(Signal signal, Throwable mistake, boolean json) {
-        LOG.log(Level.SEVERE, "export failed: source=http signal=" + signal.label(), mistake);
-        return unavailable("internal", "internal error; the server has logged it", json);
+        return HttpAnswer.refusal(SERVICE_UNAVAILABLE, counts.internal("signal=" + signal.label(), mistake), json);
     }
 
     HttpAnswer unavailable(String reason, String what, boolean json) {
-        RpcStatus status = new RpcStatus(Code.UNAVAILABLE, what, Optional.of(OtlpAnswers.RETRY_DELAY));
-        return refusal(reason, SERVICE_UNAVAILABLE, status, json);
+        return refusal(reason, SERVICE_UNAVAILABLE, DoorRefusals.retryLater(what), json);
     }
 
     HttpAnswer refusal(String reason, HttpResponseStatus status, RpcStatus refusal, boolean json) {
-        count(reason);
+        counts.count(reason);
         return HttpAnswer.refusal(status, refusal, json);
-    }
-
-    void count(String reason) {
-        metrics.requestRefused(HttpExportHandler.SOURCE, tenant, reason);
     }
 }

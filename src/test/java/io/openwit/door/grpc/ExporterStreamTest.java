@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.base.model.Signal;
 import io.openwit.door.DoorFixture;
+import io.openwit.door.DoorRefusals;
 import io.openwit.gateway.access.Authentication.Known;
 import io.openwit.gateway.access.Peer;
 import java.io.ByteArrayInputStream;
@@ -79,7 +80,7 @@ class ExporterStreamTest {
                 "",
                 MAX_BYTES,
                 reception,
-                new Failures(BulkService.SOURCE, behind.telemetry.metrics()),
+                new DoorRefusals(BulkService.SOURCE, behind.telemetry.metrics()),
                 _ -> {});
         reception.onExcess(stream);
         stream.begin();
