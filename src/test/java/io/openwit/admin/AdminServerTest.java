@@ -298,6 +298,19 @@ class AdminServerTest {
                         line -> assertThat(line).contains("\"undrain_ordered\",\"node\":\"n1\""));
     }
 
+    @Test
+    void onlyADrainingNodeSaysWhatItWaitsFor() throws Exception {
+        drain.nameLaggards(() -> List.of("archive.url"));
+        assertThat(get("/api/cluster", "root").body()).doesNotContain("waits_for");
+
+        try (AdminClient client =
+                new AdminClient("127.0.0.1:" + server.port(), Optional.of("root"), Optional.empty())) {
+            ClusterPage.Members page = client.post("/api/cluster/drain", "", ClusterPage.Members.class);
+
+            assertThat(page.members().getFirst().waitsFor()).contains(List.of("archive.url"));
+        }
+    }
+
     @AfterEach
     void stop() {
         server.close();

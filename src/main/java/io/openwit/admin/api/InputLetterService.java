@@ -43,6 +43,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the dead letters of one kind of refused input at the admin address. Thread-safe.
+///
+/// One caller at a time lists or shows letters, because a letter may be as large as a request.
 final class InputLetterService implements KeptLetters {
     /// Letters that are sent again at the same time.
     private static final int MAX_UNDER_WAY = 64;
@@ -55,10 +57,6 @@ final class InputLetterService implements KeptLetters {
     private final InputLetters letters;
     private final InputRedrive redrive;
     private final LetterCensus census;
-
-    /// Held while letters are read for display. Only one read runs at a time, because a letter may be as large as a
-    /// request.
-    private final Semaphore looking = new Semaphore(1);
 
     /// Held while letters are sent again. Only one redrive runs at a time, because it reads whole files.
     private final Semaphore sending = new Semaphore(1);
@@ -75,13 +73,8 @@ final class InputLetterService implements KeptLetters {
     }
 
     @Override
-    public List<Record> newest(Viewer viewer, int limit) throws IOException {
-        looking.acquireUninterruptibly();
-        try {
-            return letters.newest(viewer::maySee, limit).stream().map(this::listed).toList();
-        } finally {
-            looking.release();
-        }
+    public synchronized List<Record> newest(Viewer viewer, int limit) throws IOException {
+        return letters.newest(viewer::maySee, limit).stream().map(this::listed).toList();
     }
 
     private Record listed(Kept kept) {
@@ -139,16 +132,7 @@ final class InputLetterService implements KeptLetters {
     // --- show
 
     @Override
-    public void show(String id, OutputStream out) throws IOException {
-        looking.acquireUninterruptibly();
-        try {
-            write(id, out);
-        } finally {
-            looking.release();
-        }
-    }
-
-    private void write(String id, OutputStream out) throws IOException {
+    public synchronized void show(String id, OutputStream out) throws IOException {
         Kept kept = letters.find(id, true)
                 .orElseThrow(() -> new IOException("dead letter " + id + " has just been sent or removed"));
         InputLetter.Payload payload = kept.letter().payload();
@@ -226,7 +210,7 @@ final class InputLetterService implements KeptLetters {
             throw new IOException("another redrive is running; try again when it has finished");
         }
         try {
-            Redriven all = new Redriven(0, 0, List.of());
+            Redriven all = Redriven.NONE;
             Set<String> named = Set.copyOf(ids);
             for (long file : ids.isEmpty() ? letters.files() : letters.filesOf(ids)) {
                 List<Kept> chosen = letters.read(file, true).stream()

@@ -1,8 +1,6 @@
 /// What the admin port serves: the pages about batches, schemas, Kafka and the cluster, SQL answers, and the
 /// dead-letter services ([RefusedBatches], [RefusedInput]). [Credentials] checks the tokens at all doors, and
 /// [AuditFile] writes the audit events.
-///
-/// The package `admin` has the HTTP server, and the interfaces that these classes implement.
 @NullMarked
 package io.openwit.admin.api;
 

@@ -51,10 +51,6 @@ record Manifest(String source, Instant began, NavigableMap<String, Integer> dire
         return new Manifest("", Instant.EPOCH, new TreeMap<>(), new TreeMap<>());
     }
 
-    long bytes() {
-        return files.values().stream().mapToLong(Entry::length).sum();
-    }
-
     /// Creates the file and forces it.
     void write(Disk disk, Path file) throws IOException {
         try (DiskFile out = disk.create(file)) {

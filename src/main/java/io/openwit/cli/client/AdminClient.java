@@ -170,7 +170,8 @@ public final class AdminClient implements AutoCloseable {
         try (InputStream body = response.body()) {
             byte[] bytes = body.readNBytes(MAX_ERROR_BYTES);
             said = new String(bytes, UTF_8);
-            said = Objects.toString(PageJson.read(new ByteArrayInputStream(bytes), AdminRoute.Failure.class).error(), said);
+            AdminRoute.Failure failure = PageJson.read(new ByteArrayInputStream(bytes), AdminRoute.Failure.class);
+            said = Objects.toString(failure.error(), said);
         } catch (JsonParseException e) {
             // The answer is not from an OpenWit node, so it is shown as it is.
             return CommandException.failed(url + " answered " + response.statusCode() + ": " + said, e);

@@ -206,6 +206,7 @@ class TailPageTest {
     void duplicatesAreMarkedAlsoIfTheWalHasOnlyTheirHead() throws Exception {
         look();
         append(TestBatches.logs(ACME, "new", "again"), 0b10);
+        wal.force();
         append(TestBatches.logs(ACME, "new", "again"), 0b11);
         wal.force();
 
@@ -216,8 +217,11 @@ class TailPageTest {
     @Test
     void filtersChooseByServiceSignalAndText() throws Exception {
         append(TestBatches.ofService("cart", "Disk FULL", "fine", "a.c"));
+        wal.force();
         append(TestBatches.ofService("shop", "disk full too", "abc"));
+        wal.force();
         append(TestBatches.of(Signal.TRACES, ACME, "span"));
+        wal.force();
         append(TestBatches.of(Signal.METRICS, ACME, "point"));
         wal.force();
 
