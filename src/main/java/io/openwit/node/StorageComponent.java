@@ -23,12 +23,18 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
 
 /// The storage of this process: its threads, its Flight door and its SQL.
 final class StorageComponent {
     private static final Logger LOG = Logger.getLogger(StorageComponent.class.getName());
+
+    /// The streams of this process that are served at the same time: three of the handoff, and more only while batches
+    /// are refused or sent again.
+    private static final int MAX_STREAMS_INSIDE = 32;
 
     private final Wiring wiring;
     private final StorageNode storage;
@@ -55,14 +61,21 @@ final class StorageComponent {
                 new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
         StorageNode storage = new StorageNode(
                 new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
-                wiring.virtualThreads());
+                wiring.virtualThreads(), Thread.ofPlatform());
         erasure.add(storage);
-        StorageComponent component = new StorageComponent(wiring, storage, storage.run(wiring));
+        ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageComponent::newStreamThread, null, true);
+        StorageComponent component = new StorageComponent(wiring, storage, storage.run(wiring, streams));
         wiring.doors().open("flight", StorageSettings.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
         return component;
+    }
+
+    private static ForkJoinWorkerThread newStreamThread(ForkJoinPool pool) {
+        ForkJoinWorkerThread thread = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool);
+        thread.setName("storage-stream-" + thread.getPoolIndex());
+        return thread;
     }
 
     private static HostPort ownAddress() {

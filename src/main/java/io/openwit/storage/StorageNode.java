@@ -50,8 +50,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.apache.arrow.memory.BufferAllocator;
@@ -60,10 +59,6 @@ import org.apache.arrow.memory.RootAllocator;
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
 /// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
 public final class StorageNode implements AutoCloseable {
-    /// The streams of this process that are served at the same time: three of the handoff, and more only while batches
-    /// are refused or sent again.
-    private static final int MAX_STREAMS_INSIDE = 32;
-
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final Lander lander;
     private final SqlStore sql;
@@ -100,10 +95,12 @@ public final class StorageNode implements AutoCloseable {
     /// @param random thread-safe and unpredictable; for nonces, secrets and the names of objects
     /// @param executor runs the streams; a stream blocks its thread while there is no room, so use one virtual thread
     ///     per task
+    /// @param queryThreads builds a thread for each running query; storage sets its name and its stack size
     /// @throws IOException the directory cannot be read or written, or has an unknown format
     public StorageNode(
             Disk disk, StorageConfig config, Optional<Lake> lake, Optional<Predicate<String>> tokens, Clocks clocks,
-            RandomGenerator random, Telemetry telemetry, Executor executor) throws IOException {
+            RandomGenerator random, Telemetry telemetry, Executor executor, Thread.Builder.OfPlatform queryThreads)
+            throws IOException {
         this.executor = executor;
         try {
             store = Store.open(disk, config, clocks, telemetry);
@@ -120,7 +117,7 @@ public final class StorageNode implements AutoCloseable {
                 inLake = Optional.empty();
                 LakeWatch.warnOfFormerLake(store);
             }
-            sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator);
+            sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
             opened.push(sql);
             lander = new Lander(store, random);
             opened.push(lander);
@@ -159,8 +156,9 @@ public final class StorageNode implements AutoCloseable {
 
     /// Starts the threads of storage, and its server for the senders of this process.
     ///
+    /// @param streams see [#startInside]; storage shuts them down
     /// @return closes the doors, ends the threads, and closes the files
-    public Closeable run(Wiring wiring) throws IOException {
+    public Closeable run(Wiring wiring, ExecutorService streams) throws IOException {
         Loops.Group withFiles = wiring.threads();
         withFiles.start("storage-scrub", new Scrub(store));
         inLake.ifPresent(its -> withFiles.start("lake-watch", its.watch.job()));
@@ -179,7 +177,6 @@ public final class StorageNode implements AutoCloseable {
             return false;
         });
         others.start("storage-access", Job.every(Doors.ACCESS_CHECK, store.clocks, this::checkAccess));
-        ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageNode::newStreamThread, null, true);
         startInside(streams);
         return () -> {
             stop(Duration.ofSeconds(1));
@@ -189,12 +186,6 @@ public final class StorageNode implements AutoCloseable {
                 close();
             }
         };
-    }
-
-    private static ForkJoinWorkerThread newStreamThread(ForkJoinPool pool) {
-        ForkJoinWorkerThread thread = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool);
-        thread.setName("storage-stream-" + thread.getPoolIndex());
-        return thread;
     }
 
     /// Starts the Flight server.

@@ -101,7 +101,7 @@ public final class RunningStorage implements AutoCloseable {
             throws IOException {
         node = new StorageNode(
                 disk, config.read(), lake.map(opener -> opener.apply(telemetry)), tokens, clocks, new SecureRandom(),
-                telemetry, streams);
+                telemetry, streams, Thread.ofPlatform());
         // Most tests of a lake ask no query, and the first query opens the engine.
         if (lake.isEmpty()) {
             node.openSql();

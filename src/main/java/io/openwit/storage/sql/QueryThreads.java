@@ -20,8 +20,11 @@ final class QueryThreads {
         void run() throws QueryFailedException, IOException;
     }
 
-    private final ThreadFactory threads =
-            Thread.ofPlatform().name("storage-query-", 0).daemon().stackSize(STACK_BYTES).factory();
+    private final ThreadFactory threads;
+
+    QueryThreads(Thread.Builder.OfPlatform threads) {
+        this.threads = threads.name("storage-query-", 0).daemon().stackSize(STACK_BYTES).factory();
+    }
 
     /// Returns when the query has ended, and throws what it has thrown. An interrupt is passed on to the query.
     void run(Query query) throws QueryFailedException, IOException {

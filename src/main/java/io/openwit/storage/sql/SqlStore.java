@@ -66,7 +66,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Clocks clocks;
     private final BufferAllocator allocator;
     private final Semaphore slots;
-    private final QueryThreads threads = new QueryThreads();
+    private final QueryThreads threads;
 
     /// Guards the engine.
     private final ReentrantLock lock = new ReentrantLock();
@@ -78,7 +78,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private Optional<String> loadFailure = Optional.empty();
 
     /// @param lake has the rows in place of the Parquet files of the store
-    public SqlStore(Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator) {
+    public SqlStore(
+            Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator,
+            Thread.Builder.OfPlatform threads) {
         this.lake = lake;
         this.store = store;
         this.copies = copies;
@@ -86,6 +88,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         this.clocks = store.clocks;
         this.allocator = allocator;
         this.slots = new Semaphore(config.limits().queries());
+        this.threads = new QueryThreads(threads);
         metrics = store.telemetry.metrics();
         Stream.concat(Stream.of(OK, ABORTED), Stream.of(Reason.values()).map(SqlStore::label))
                 .forEach(metrics.queries::initLabelValues);

@@ -204,7 +204,7 @@ class RestCatalogTest {
     private Lake node(String name, Map<String, String> properties) {
         List<String> sets = new ArrayList<>(List.of("lake.warehouse=" + ObjectUrl.of(dir.resolve("rest")),
                 "lake.commit_seconds=1", "lake.query_cache_bytes=1MiB", "lake.catalog.uri=" + address()));
-        properties.forEach((key, value) -> sets.add("lake.catalog.properties." + key + "='" + value + "'"));
+        properties.forEach((key, value) -> sets.add("lake.catalog.properties." + key + "=" + value));
         LakeConfig config = new LakeConfig(StorageSetup.keys(sets));
         opened.add(Lake.open(new NodeId(name), config, jdbc.lake.objects(), jdbc.database, RunningStorage.CLOCKS));
         return opened.getLast();

@@ -24,7 +24,7 @@ class FailedEngineTest {
                 new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 LandedCopies copies = new LandedCopies(store);
                 RootAllocator allocator = new RootAllocator();
-                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator)) {
+                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
             Path obstacle = Files.createDirectory(dir.resolve("tmp/shape.parquet"));
 
             assertThatThrownBy(sql::openEngine).isInstanceOf(IOException.class);
