@@ -5,10 +5,16 @@ import org.awaitility.Awaitility;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
-/// Extends the wait time of tests for busy machines. Waits still have a limit.
+/// Sets how tests wait. The limit is long, for busy machines. The first polls follow each other quickly, because most
+/// conditions hold within milliseconds; the later ones are rare, because a poll may be a whole query.
 public final class Patience implements LauncherSessionListener {
+    private static final long PAUSE_STEP_MILLIS = 10;
+    private static final long MAX_PAUSE_MILLIS = 100;
+
     @Override
     public void launcherSessionOpened(LauncherSession session) {
         Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
+        Awaitility.setDefaultPollInterval(
+                (polls, _) -> Duration.ofMillis(Math.min(polls * PAUSE_STEP_MILLIS, MAX_PAUSE_MILLIS)));
     }
 }
