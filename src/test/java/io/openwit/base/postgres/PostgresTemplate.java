@@ -10,6 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -61,17 +65,31 @@ public final class PostgresTemplate {
         // Another version of Postgres has another size, and cannot open the data of this one.
         long version = PostgresTemplate.class.getResource("/postgres-linux-x86_64.txz").openConnection()
                 .getContentLengthLong();
-        Path template = BINARIES.resolve("template-" + version);
+        Path template = BINARIES.resolve("quick-template-" + version);
         Files.createDirectories(BINARIES,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         try (FileChannel lock = FileChannel.open(BINARIES.resolve("template.lock"), CREATE, WRITE);
                 var _ = lock.lock()) {
             if (!Files.exists(template)) {
                 Path unfinished = Files.createTempDirectory(BINARIES, "unfinished-");
-                EmbeddedPostgresServer.start(unfinished, BINARIES, new SecureRandom()).close();
+                initialise(unfinished);
                 Files.move(unfinished, template);
             }
         }
         return template;
+    }
+
+    private static void initialise(Path directory) throws IOException {
+        try (EmbeddedPostgresServer server = EmbeddedPostgresServer.start(directory, BINARIES, new SecureRandom())) {
+            String url = "jdbc:postgresql://127.0.0.1:" + server.port() + "/postgres";
+            String password = Files.readString(directory.resolve("password")).strip();
+            try (Connection connection = DriverManager.getConnection(url, "openwit", password);
+                    Statement statement = connection.createStatement()) {
+                // Each connection would spend 4,096 rounds of hashing on the password.
+                statement.execute("set scram_iterations = 1; alter role openwit password '" + password + "'");
+            }
+        } catch (SQLException e) {
+            throw new IOException("cannot set the password in " + directory, e);
+        }
     }
 }

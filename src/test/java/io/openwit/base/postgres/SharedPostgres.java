@@ -59,8 +59,6 @@ public final class SharedPostgres {
         try {
             if (running == null) {
                 running = new SharedPostgres();
-                // Each connection would spend 4,096 rounds of hashing on the password.
-                running.execute("set scram_iterations = 1; alter role openwit password '" + running.password + "'");
             }
             running.execute("create database " + name + " template " + template + " strategy file_copy");
         } catch (IOException e) {
