@@ -24,6 +24,9 @@
     <!-- The JVM flags of every process. io.openwit.base.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
+    <!-- Error Prone runs only the checks that fail a build. The profile `warnings` adds the others. -->
+    <errorprone.checks>-XepDisableAllWarnings</errorprone.checks>
+
     <!-- How many inputs each fuzz target gets in `nightly`, and each property of jqwik in a build. -->
     <fuzz.runs>2000</fuzz.runs>
     <property.tries>300</property.tries>
@@ -50,6 +53,8 @@
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</tests.jit>
+    <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. -->
+    <tests.forks>4</tests.forks>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
     <test.minutes>12</test.minutes>
 
@@ -269,7 +274,7 @@
           <fork>true</fork>
           <showWarnings>true</showWarnings>
           <compilerArgs>
-            <!-- The compiler runs too briefly to profit from C2. Without C2 it needs half of the processor time. -->
+            <!-- Without Error Prone the compiler runs too briefly to profit from C2. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-Xms512m</arg>
@@ -282,11 +287,10 @@
           <argLine>${jvm.flags} ${tests.jit} -Xmx2g -XX:+ExitOnOutOfMemoryError</argLine>
           <!-- The second Kafka client runs only the tests of what a client does. `nightly` runs all with both. -->
           <excludedGroups>${tests.excluded}</excludedGroups>
-          <!-- Three test classes at a time keep two cores busy while one of them waits for a process. -->
-          <forkCount>3</forkCount>
+          <forkCount>${tests.forks}</forkCount>
           <reuseForks>true</reuseForks>
-          <!-- From the end of the alphabet on: the two longest classes, of Kafka, mostly wait, and stand there. So others run beside them. -->
-          <runOrder>reversealphabetical</runOrder>
+          <!-- The long classes that mostly wait come early. The short ones of `storage` and `wire` fill the end. -->
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <openwit.nightly>${openwit.nightly}</openwit.nightly>
             <openwit.stage>${tests.stage}</openwit.stage>
@@ -296,11 +300,18 @@
             <simulation.samples>${simulation.samples}</simulation.samples>
             <openwit.faults.scale>${faults.scale}</openwit.faults.scale>
             <openwit.soak.seconds>${soak.seconds}</openwit.soak.seconds>
+            <!-- The order of the methods, apart from `runOrder`. Some early ones in the alphabet have deadlines that a cold JVM misses on a busy machine. -->
+            <junit.jupiter.testmethod.order.default>org.apache.maven.surefire.junitplatform.ReverseOrdering$ReverseMethodOrder</junit.jupiter.testmethod.order.default>
             <junit.jupiter.execution.timeout.default>${test.minutes} m</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
           </systemPropertyVariables>
-          <!-- No test may ask the metadata service of a cloud for keys or a region. -->
-          <environmentVariables><AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED></environmentVariables>
+          <environmentVariables>
+            <!-- No test may ask the metadata service of a cloud for keys or a region. -->
+            <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            <!-- Python compiles each module once, also where the machine's environment turns its cache off. -->
+            <PYTHONDONTWRITEBYTECODE>0</PYTHONDONTWRITEBYTECODE>
+            <PYTHONPYCACHEPREFIX>${project.build.directory}/pycache</PYTHONPYCACHEPREFIX>
+          </environmentVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
@@ -524,6 +535,13 @@
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
+                <!-- The compiler has one thread, so C2 gets the second core. With less inlining it finishes earlier. -->
+                <arg>-J-XX:TieredStopAtLevel=4</arg>
+                <arg>-J-XX:FreqInlineSize=120</arg>
+                <arg>-J-XX:InlineSmallCode=1000</arg>
+                <arg>-J-Xms1g</arg>
+                <arg>-Xmaxwarns</arg>
+                <arg>10000</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -554,7 +572,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:StringConcatToTextBlock:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.openwit -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.checks} -Xep:StringConcatToTextBlock:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.openwit -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -569,7 +587,7 @@
                   </annotationProcessorPaths>
                   <!-- Tests pass nulls on purpose, so they are compiled with Error Prone but without NullAway. -->
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.checks} -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -596,6 +614,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- `mvn clean test-compile -Pwarnings` also prints the findings of Error Prone that fail no build. -->
+    <profile>
+      <id>warnings</id>
+      <properties>
+        <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
+      </properties>
     </profile>
     <!-- `mvn -Pbench -DskipTests verify` measures the tables of docs/performance.md; -Dbench=NAME only one. -->
     <profile>
