@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -127,10 +126,9 @@ public final class Config extends Settings {
     /// Whether the first release would have accepted this configuration. It refused keys that it did not know.
     /// The keys of the stop do not count, because they must not decide whether a node starts.
     public boolean isOfFirstRelease() {
-        Set<String> known = FirstRelease.keys();
         return written()
                 .map(setting -> setting.key().name())
-                .allMatch(name -> known.contains(name) || name.startsWith("shutdown."));
+                .allMatch(name -> FirstRelease.KEYS.contains(name) || name.startsWith("shutdown."));
     }
 
     /// The keys that were changed but have no effect, one line each.
