@@ -10,6 +10,9 @@
 /// - on top: [Recovery], [Followers], [Keeper], and [Wal], which puts all of them together
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.
+///
+/// The sub-package `ingest` has the ingest node, which admits batches, judges duplicates and writes them here.
+/// `backlog` measures how far each follower is behind.
 @NullMarked
 package io.openwit.wal;
 
