@@ -23,6 +23,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
@@ -438,7 +439,9 @@ class OtlpGrpcServerTest {
 
     @Test
     void theLimitOfAMessageHoldsForTheHealthServiceToo() {
-        byte[] tooLarge = new byte[MAX_REQUEST_BYTES + 1];
+        // The request is valid, so without the limit its answer would be NOT_FOUND.
+        byte[] tooLarge =
+                HealthCheckRequest.newBuilder().setService("s".repeat(MAX_REQUEST_BYTES)).build().toByteArray();
         for (String compression : new String[] {"identity", "gzip", "zstd"}) {
             CallOptions options =
                     CallOptions.DEFAULT.withCompression(compression).withDeadlineAfter(10, TimeUnit.SECONDS);
