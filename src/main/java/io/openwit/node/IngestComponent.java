@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// The ingest node of this process: its WAL, the followers of the WAL, and the door for gateways.
@@ -85,10 +84,7 @@ final class IngestComponent {
         ofDoor = wiring.threads();
         ofWal = wiring.threads();
         Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.clocks(), wiring.telemetry().metrics());
-        ofWal.startCritical("wal-writer", writer, thrown -> {
-            LOG.log(Level.SEVERE, "the WAL writer failed", thrown);
-            wiring.fatal().accept("the WAL writer failed: " + thrown + "; start the node again, and report this");
-        });
+        ofWal.startCritical("wal-writer", writer);
         ofWal.start("wal-watch", node.queueWatch());
         ofWal.start("wal-keeper", node.keeper());
         ofWal.start("wal-backlog", backlogs);

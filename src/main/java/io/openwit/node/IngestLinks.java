@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,14 +29,10 @@ import java.util.function.BooleanSupplier;
 /// The connections of a gateway to its ingest nodes, each with a thread that keeps it open, and the thread that follows
 /// the cluster. Called by one thread at a time.
 final class IngestLinks implements ClusterRoutes.Connector {
-    private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
     private static final long LOOK_MILLIS = 20;
 
     private final Wiring wiring;
     private final Loops.Group routing;
-
-    /// Separate from those of the node, because connections come and go while the node starts and stops other loops.
-    private final Loops loops;
 
     private final List<Link> open = new ArrayList<>();
     private int opened;
@@ -45,7 +40,6 @@ final class IngestLinks implements ClusterRoutes.Connector {
     IngestLinks(Wiring wiring) {
         this.wiring = wiring;
         routing = wiring.threads();
-        loops = new Loops(wiring.telemetry(), LOOP_PAUSE);
     }
 
     /// The file is read again for each new stream, because an operator may have renewed the token.
@@ -107,7 +101,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
     private final class Link implements ClusterRoutes.Connection {
         private final BulkClient client;
         private final StopWatch.Peer peer;
-        private final Loops.Group thread = loops.group(wiring::stopTimeout);
+        private final Loops.Group thread = wiring.threads();
 
         Link(HostPort address, Optional<NodeId> node) {
             BulkClientConfig config = BulkClientConfig.of(

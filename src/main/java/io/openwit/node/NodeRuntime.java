@@ -63,7 +63,7 @@ public final class NodeRuntime {
     private volatile LongSupplier followerLag = () -> 0;
     private volatile Optional<MetadataComponent> postgres = Optional.empty();
 
-    /// @param fatal called when a disk has failed; does not return
+    /// @param fatal called when a disk has failed or an invariant is broken; does not return
     public NodeRuntime(Config config, Consumer<String> fatal) {
         this.config = config;
         this.fatal = fatal;
@@ -93,7 +93,9 @@ public final class NodeRuntime {
                 new Object[] {memory, memory.fits() ? "" : "; the sum exceeds the ceiling (memory.max_memory_gb)"});
         ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
         stops.add("tasks", virtualThreads::shutdownNow);
-        StopWatch stopWatch = watchStop(clocks, counting);
+        Loops loops = new Loops(counting, LOOP_PAUSE, fatal);
+        stops.add("remaining loops", loops::endRemaining);
+        StopWatch stopWatch = watchStop(clocks, loops);
         NodeTls tls = TlsOpening.open(config, clocks, counting);
         Wiring wiring = new Wiring(
                 config,
@@ -102,12 +104,11 @@ public final class NodeRuntime {
                 counting,
                 virtualThreads,
                 new SecureRandom(),
-                new Loops(counting, LOOP_PAUSE),
+                loops,
                 doors,
                 tls,
                 stopWatch,
                 fatal);
-        stops.add("watchers of files", wiring.loops()::endRemaining);
         Tracing.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
         // It has its own thread, so that a volume that hangs delays no scrape.
@@ -136,17 +137,15 @@ public final class NodeRuntime {
     }
 
     /// The time of the stop begins after the goodbyes, and so after `shutdown.delay_ms`.
-    private StopWatch watchStop(SystemClocks clocks, Telemetry counting) {
+    private StopWatch watchStop(SystemClocks clocks, Loops loops) {
         StopWatch watch = new StopWatch(
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_MS)),
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_STALL_MS)),
                 clocks);
-        Loops own = new Loops(counting, LOOP_PAUSE);
         goodbyes.add("stop watch", () -> {
             watch.begin();
-            own.start("stop-watch", watch);
+            loops.start("stop-watch", watch);
         });
-        stops.add("stop watch", own::endRemaining);
         return watch;
     }
 

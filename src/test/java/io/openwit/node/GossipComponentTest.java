@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,7 +69,7 @@ class GossipComponentTest {
                 telemetry,
                 threads,
                 new SecureRandom(),
-                new Loops(telemetry, Duration.ofSeconds(1)),
+                new Loops(telemetry, Duration.ofSeconds(1), Assertions::fail),
                 new Doors(),
                 TlsOpening.open(config, clocks, telemetry),
                 new StopWatch(Duration.ofSeconds(20), Duration.ofSeconds(3), new SystemClocks()),

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,7 +66,9 @@ class StartWithBacklogTest {
         MeteredDisk before = new MeteredDisk();
         IngestNode node = openWithSmallSegments(before);
         node.wal().follower("standing", true);
-        Loops loops = new Loops(new Telemetry(clocks, OpenTelemetry.noop()), Duration.ofSeconds(1));
+        Loops.Group loops = new Loops(
+                new Telemetry(clocks, OpenTelemetry.noop()), Duration.ofSeconds(1), Assertions::fail)
+                .group(() -> LIMIT);
         loops.start("wal-writer", node.writeLoop());
         loops.start("wal-keeper", node.keeper());
         try {
@@ -75,7 +78,7 @@ class StartWithBacklogTest {
             }
             awaitHeads();
         } finally {
-            assertThat(List.of(loops.stop("wal-keeper", LIMIT), loops.stop("wal-writer", LIMIT))).containsOnly(true);
+            assertThat(loops.stop()).isTrue();
             before.letGo();
         }
         long headsBytes = headsBytes();

@@ -23,7 +23,7 @@ import java.util.logging.Logger;
 /// ```
 ///
 /// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a mistake in
-/// the code, and leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
+/// the code, which also leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
 public final class Job implements Stepper {
     private static final Logger LOG = Logger.getLogger(Job.class.getName());
 
@@ -123,9 +123,12 @@ public final class Job implements Stepper {
             pauseNanos = hasMore ? 0 : periodNanos;
             return hasMore;
         } catch (IOException e) {
-            pauseNanos = retry.map(pauses -> pauses.pauseNanos(failures)).orElse(periodNanos);
-            report(e);
+            pauseNanos = failed(e);
             return false;
+        } catch (RuntimeException e) {
+            // The alarm of the loop ends with its next step, so the job's own alarm has to stand for the mistake.
+            pauseNanos = failed(new IOException(e));
+            throw e;
         } finally {
             dueNanos = clocks.monotonicNanos() + pauseNanos;
         }
@@ -136,12 +139,14 @@ public final class Job implements Stepper {
         wakeup.await(Math.clamp(dueNanos - clocks.monotonicNanos(), 0, maxNanos));
     }
 
-    private void report(IOException failure) {
+    /// @return the pause before the next try, in nanoseconds
+    private long failed(IOException failure) {
         failures++;
         Optional<Alarming> due = alarming.filter(its -> failures >= its.atFailures);
         due.ifPresent(its -> its.alarms.raise(its.alarm, its.subject, detail.apply(failure)));
         if (due.isEmpty() && failures == 1) {
             LOG.log(alarming.isPresent() ? Level.INFO : Level.WARNING, detail.apply(failure));
         }
+        return retry.map(pauses -> pauses.pauseNanos(failures - 1)).orElse(periodNanos);
     }
 }

@@ -8,12 +8,12 @@ public final class ExitCode {
     /// The usage or the configuration is wrong. Another try does not help.
     public static final int USAGE = 2;
 
-    /// The WAL's disk failed. Rows that are not durable were not acknowledged, and no further rows will be.
+    /// A disk has failed, or an invariant is broken. Rows that are not durable were not acknowledged.
     public static final int POISONED = 3;
 
     private ExitCode() {}
 
-    /// Ends the process because a disk has failed. Nothing more may be acknowledged, so nothing is drained.
+    /// Ends the process at once. Nothing more may be acknowledged, so nothing is drained.
     public static void poisoned(String why) {
         ProcessLog.printLastError(why.replaceAll("\\s*[\\r\\n]+\\s*", " "));
         Runtime.getRuntime().halt(POISONED);

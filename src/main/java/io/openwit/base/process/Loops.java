@@ -1,5 +1,6 @@
 package io.openwit.base.process;
 
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -9,21 +10,20 @@ import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
 /// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. No
-/// thread is ever interrupted, because an interrupt would close the file that the thread is writing.
+/// thread is ever interrupted, because an interrupt would close the file that the thread is writing. Thread-safe.
 ///
 /// If a step throws, that is a bug in OpenWit. It is logged once, the alarm `loop-NAME` is raised, and the loop goes on
-/// after a pause. A *critical* loop ends instead. [#start] and [#stop] are called by one thread at a time.
+/// after a pause. A broken [Invariant], or any failure of a *critical* loop, ends the process instead.
 public final class Loops {
     /// How long a loop without work waits at most before its next step.
     static final long IDLE_NANOS = 100_000_000L;
@@ -33,103 +33,39 @@ public final class Loops {
     private final Alarms alarms;
     private final LoopTimes times;
     private final Duration pause;
-    private final Map<String, Loop> loops = new LinkedHashMap<>();
+    private final Consumer<String> fatal;
+    private final Map<String, Loop> running = new ConcurrentHashMap<>();
 
     /// @param pause after a step that has thrown
-    public Loops(Telemetry telemetry, Duration pause) {
+    /// @param fatal ends the process with this reason
+    public Loops(Telemetry telemetry, Duration pause, Consumer<String> fatal) {
         alarms = telemetry.alarms();
         times = telemetry.loopTimes();
         this.pause = pause;
+        this.fatal = fatal;
     }
 
-    /// Starts a thread with this name.
+    /// Starts a thread that no stop waits for. [#endRemaining] ends it.
     public void start(String name, Stepper stepper) {
-        Loop.Failure failure = thrown -> {
-            failed(name, thrown);
-            times.enter(State.BLOCKED);
-            LockSupport.parkNanos(pause.toNanos());
-            return true;
-        };
-        begin(new Loop(name, stepper, failure, () -> alarms.clear(Alarm.LOOP, name)));
+        new Loop(name, stepper, false).start();
     }
 
-    /// Starts a thread whose loop ends when a step throws. `onFailure` then decides what happens.
-    public void startCritical(String name, Stepper stepper, Consumer<Throwable> onFailure) {
-        Loop.Failure failure = thrown -> {
-            onFailure.accept(thrown);
-            return false;
-        };
-        begin(new Loop(name, stepper, failure, () -> {}));
-    }
-
-    private void begin(Loop loop) {
-        String name = loop.name;
-        if (loops.containsKey(name)) {
-            throw new IllegalArgumentException("a loop with this name exists already: " + name);
-        }
-        Thread thread = Thread.ofPlatform().name(name).daemon(true).unstarted(loop);
-        loop.thread = thread;
-        loops.put(name, loop);
-        thread.start();
-    }
-
-    private void failed(String name, Throwable thrown) {
-        boolean first = !alarms.standing().containsKey(Alarm.LOOP.label(name));
-        alarms.raise(Alarm.LOOP, name, "a step of " + name + " failed: " + thrown + "; it is tried again every "
-                + pause.toMillis() + " ms");
-        if (first) {
-            LOG.log(Level.SEVERE, "step failed: loop=" + name, thrown);
-        }
-    }
-
-    /// Ends the loop after its current step, and waits for that.
+    /// Makes an empty group.
     ///
-    /// @return whether it ended within the limit; a loop that is not running has ended
-    public boolean stop(String name, Duration limit) {
-        Loop loop = loops.get(name);
-        if (loop == null) {
-            return true;
-        }
-        loop.stopping = true;
-        Thread thread = loop.thread;
-        if (thread == null) {
-            return true;
-        }
-        long end = System.nanoTime() + limit.toNanos();
-        boolean interrupted = false;
-        while (thread.isAlive() && System.nanoTime() - end < 0) {
-            LockSupport.unpark(thread);
-            try {
-                thread.join(Duration.ofMillis(5));
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        if (thread.isAlive()) {
-            LOG.log(Level.WARNING, "loop did not end: loop={0} waited_ms={1}", new Object[] {name, limit.toMillis()});
-            return false;
-        }
-        loops.remove(name);
-        return true;
-    }
-
-    /// Lets every loop that still runs end after its current step, without waiting for that.
-    public void endRemaining() {
-        loops.values().forEach(loop -> loop.stopping = true);
-    }
-
     /// @param limit gives the time that one thread may take to end
     public Group group(Supplier<Duration> limit) {
         return new Group(limit);
     }
 
-    /// Loops that stop together, the last one first.
+    /// Lets every loop that still runs end after its current step, without waiting for that.
+    public void endRemaining() {
+        running.values().forEach(loop -> loop.isStopping = true);
+    }
+
+    /// Loops that stop together, the last one first. Used by one thread at a time.
     public final class Group {
         private final Supplier<Duration> limit;
-        private final List<String> running = new ArrayList<>();
+        private final List<Loop> members = new ArrayList<>();
 
         private Group(Supplier<Duration> limit) {
             this.limit = limit;
@@ -137,14 +73,12 @@ public final class Loops {
 
         /// Starts a thread with this name.
         public void start(String name, Stepper stepper) {
-            Loops.this.start(name, stepper);
-            running.addFirst(name);
+            members.addFirst(new Loop(name, stepper, false).start());
         }
 
-        /// Starts a thread whose loop ends when a step throws. `onFailure` then decides what happens.
-        public void startCritical(String name, Stepper stepper, Consumer<Throwable> onFailure) {
-            Loops.this.startCritical(name, stepper, onFailure);
-            running.addFirst(name);
+        /// Starts a thread that ends the process when a step throws.
+        public void startCritical(String name, Stepper stepper) {
+            members.addFirst(new Loop(name, stepper, true).start());
         }
 
         /// Ends each loop after its current step, and waits for that.
@@ -156,63 +90,103 @@ public final class Loops {
 
         /// As [#stop()], for work that is not worth a long wait.
         public boolean stop(Duration atMost) {
-            running.removeIf(name -> Loops.this.stop(name, Collections.min(List.of(atMost, limit.get()))));
-            return running.isEmpty();
+            members.removeIf(loop -> loop.stop(Collections.min(List.of(atMost, limit.get()))));
+            return members.isEmpty();
         }
     }
 
     /// The work of one thread.
-    private final class Loop implements Runnable {
+    private final class Loop {
         private final String name;
         private final Stepper stepper;
-        private final Failure onFailure;
-        private final Runnable onRecovery;
-        private volatile boolean stopping;
-        private volatile @Nullable Thread thread;
+        private final boolean isCritical;
+        private final Thread thread;
+        private volatile boolean isStopping;
+        private boolean isFailing;
 
-        /// Handles an exception, and returns whether the loop goes on.
-        @FunctionalInterface
-        private interface Failure {
-            boolean goOn(Throwable thrown);
-        }
-
-        Loop(String name, Stepper stepper, Failure onFailure, Runnable onRecovery) {
+        Loop(String name, Stepper stepper, boolean isCritical) {
             this.name = name;
             this.stepper = stepper;
-            this.onFailure = onFailure;
-            this.onRecovery = onRecovery;
+            this.isCritical = isCritical;
+            thread = Thread.ofPlatform().name(name).daemon(true).unstarted(this::run);
         }
 
-        @Override
-        public void run() {
-            times.begin(name);
-            try {
-                stepUntilStopped();
-            } finally {
-                times.end();
+        Loop start() {
+            if (running.putIfAbsent(name, this) != null) {
+                throw new IllegalArgumentException("a loop with this name exists already: " + name);
             }
+            thread.start();
+            return this;
         }
 
-        private void stepUntilStopped() {
-            boolean failing = false;
-            while (!stopping) {
+        boolean stop(Duration limit) {
+            isStopping = true;
+            long end = System.nanoTime() + limit.toNanos();
+            boolean interrupted = false;
+            while (thread.isAlive() && System.nanoTime() - end < 0) {
+                LockSupport.unpark(thread);
                 try {
-                    times.enter(State.BUSY);
-                    if (!stepper.step()) {
-                        times.enter(State.IDLE);
-                        stepper.awaitWork(IDLE_NANOS);
-                    }
-                    if (failing) {
-                        failing = false;
-                        onRecovery.run();
-                    }
-                } catch (Throwable e) {
-                    failing = true;
-                    if (!onFailure.goOn(e)) {
-                        return;
-                    }
+                    thread.join(Duration.ofMillis(5));
+                } catch (InterruptedException e) {
+                    interrupted = true;
                 }
             }
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+            if (thread.isAlive()) {
+                LOG.log(Level.WARNING, "loop did not end: loop={0} waited_ms={1}",
+                        new Object[] {name, limit.toMillis()});
+                return false;
+            }
+            return true;
+        }
+
+        private void run() {
+            times.begin(name);
+            try {
+                while (!isStopping) {
+                    step();
+                }
+            } finally {
+                times.end();
+                running.remove(name);
+            }
+        }
+
+        private void step() {
+            try {
+                times.enter(State.BUSY);
+                if (!stepper.step()) {
+                    times.enter(State.IDLE);
+                    stepper.awaitWork(IDLE_NANOS);
+                }
+                if (isFailing) {
+                    isFailing = false;
+                    alarms.clear(Alarm.LOOP, name);
+                }
+            } catch (Throwable e) {
+                failed(e);
+            }
+        }
+
+        private void failed(Throwable thrown) {
+            // The failure of an errand reaches the thread that has asked for it as a cause.
+            boolean isFatal = isCritical || thrown instanceof Invariant.Broken
+                    || thrown.getCause() instanceof Invariant.Broken;
+            if (isFatal || !isFailing) {
+                LOG.log(Level.SEVERE, "step failed: loop=" + name, thrown);
+            }
+            isFailing = true;
+            String what = "a step of " + name + " failed: " + thrown;
+            if (isFatal) {
+                isStopping = true;
+                fatal.accept(what + "; start the node again, and report this");
+                return;
+            }
+            alarms.raise(Alarm.LOOP, name, what + "; it is tried again every " + pause.toMillis() + " ms");
+            times.enter(State.BLOCKED);
+            LockSupport.parkNanos(pause.toNanos());
         }
     }
 }

@@ -6,6 +6,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.Loops;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
@@ -109,7 +110,7 @@ public final class WalNode implements AutoCloseable {
                 IngestConfig.MAX_TAIL_BYTES);
         SplittableRandom random = new SplittableRandom(clocks.wallNanos());
         node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
-        loops = new Loops(telemetry, Duration.ofSeconds(1)).group(() -> STOP_LIMIT);
+        loops = new Loops(telemetry, Duration.ofSeconds(1), ExitCode::poisoned).group(() -> STOP_LIMIT);
         follower = node.wal().follower("bench", true);
         archive = behind == Behind.ARCHIVING
                 ? new Archive(

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +39,7 @@ class FailedRequestLetterTest {
         SystemClocks clocks = new SystemClocks();
         Telemetry telemetry = new Telemetry(clocks, io.opentelemetry.api.OpenTelemetry.noop());
         Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
-        Loops loops = new Loops(telemetry, Duration.ofSeconds(1));
+        Loops loops = new Loops(telemetry, Duration.ofSeconds(1), Assertions::fail);
         Loops.Group threads = loops.group(() -> Duration.ofSeconds(30));
         RefusedInput refused = new RefusedInput(config, directory, clocks, telemetry, threads);
         KeptLetters rows = refused.letters().getLast();

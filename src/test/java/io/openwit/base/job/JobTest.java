@@ -88,10 +88,11 @@ class JobTest {
     void aMistakeLeavesTheStepAndDoesNotStarveOtherJobsOfTheThread() {
         Job job = Job.every(PERIOD, clocks, () -> {
             throw new IllegalStateException();
-        });
+        }).alarm(alarms, Alarm.ARCHIVE_FAILING, "", 1, IOException::getMessage);
 
         assertThatIllegalStateException().isThrownBy(job::step);
         assertThat(job.isDue()).isFalse();
+        assertThat(alarms.standing()).containsKey("archive-failing");
     }
 
     private int work() throws IOException {

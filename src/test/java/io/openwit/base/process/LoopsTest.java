@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,7 +24,8 @@ class LoopsTest {
     private static final Duration SECOND = Duration.ofSeconds(5);
 
     private final Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
-    private final Loops loops = new Loops(telemetry, Duration.ofMillis(1));
+    private final List<String> fatal = new CopyOnWriteArrayList<>();
+    private final Loops.Group loops = new Loops(telemetry, Duration.ofMillis(1), fatal::add).group(() -> SECOND);
 
     /// Counts its steps, and throws on request.
     private static class Counting implements Stepper {
@@ -53,7 +57,7 @@ class LoopsTest {
         await().until(() -> stepper.steps.get() > 1);
 
         assertThat(stepper.thread).hasValue("handoff");
-        assertThat(loops.stop("handoff", SECOND)).isTrue();
+        assertThat(loops.stop()).isTrue();
         int steps = stepper.steps.get();
         stepper.wakeup.wake();
         assertThat(stepper.steps).hasValue(steps);
@@ -75,7 +79,7 @@ class LoopsTest {
         });
         await().until(() -> stepper.steps.get() > 0);
 
-        assertThat(loops.stop("idle", SECOND)).isTrue();
+        assertThat(loops.stop()).isTrue();
     }
 
     @Test
@@ -88,19 +92,18 @@ class LoopsTest {
         assertThat(telemetry.alarms().standing()).containsKey("loop-archive");
         stepper.failing = false;
         await().until(() -> telemetry.alarms().standing().isEmpty());
-        assertThat(loops.stop("archive", SECOND)).isTrue();
+        assertThat(loops.stop()).isTrue();
     }
 
     @Test
     void aCriticalLoopThatThrowsEndsAndSaysSoOnce() {
         Counting stepper = new Counting();
         stepper.failing = true;
-        AtomicInteger told = new AtomicInteger();
-        loops.startCritical("wal-writer", stepper, thrown -> told.incrementAndGet());
+        loops.startCritical("wal-writer", stepper);
 
-        await().until(() -> told.get() > 0);
-        assertThat(loops.stop("wal-writer", SECOND)).isTrue();
-        assertThat(told).hasValue(1);
+        await().until(() -> !fatal.isEmpty());
+        assertThat(loops.stop()).isTrue();
+        assertThat(fatal).hasSize(1);
         assertThat(stepper.steps).hasValue(1);
     }
 
@@ -127,10 +130,41 @@ class LoopsTest {
         });
         entered.await();
 
-        assertThat(loops.stop("stuck", Duration.ofMillis(50))).isFalse();
+        assertThat(loops.stop(Duration.ofMillis(50))).isFalse();
         release.countDown();
-        assertThat(loops.stop("stuck", SECOND)).isTrue();
+        assertThat(loops.stop()).isTrue();
         assertThat(interrupted).hasValue(false);
+    }
+
+    @Test
+    void aBrokenInvariantEndsTheProcessFromAnyLoop() {
+        loops.start("archive", () -> {
+            Invariant.check(false, "%d is behind %d", 2, 1);
+            return true;
+        });
+
+        await().until(() -> !fatal.isEmpty());
+        assertThat(loops.stop()).isTrue();
+        assertThat(fatal).singleElement().asString().contains("archive", "2 is behind 1");
+    }
+
+    @Test
+    void aGroupStopsItsLastLoopFirstAndGoesOnIfThatHangs() {
+        AtomicReference<Thread> first = new AtomicReference<>();
+        CountDownLatch entered = new CountDownLatch(1);
+        loops.start("first", () -> first.compareAndSet(null, Thread.currentThread()));
+        await().until(() -> first.get() != null);
+        loops.start("waits-for-first", () -> {
+            entered.countDown();
+            await().until(() -> !first.get().isAlive());
+            return false;
+        });
+        await().until(() -> entered.getCount() == 0);
+
+        assertThat(loops.stop(Duration.ofMillis(300))).isFalse();
+
+        await().until(() -> !first.get().isAlive());
+        assertThat(loops.stop()).isTrue();
     }
 
     @Test
@@ -139,7 +173,7 @@ class LoopsTest {
         loops.start("a", stepper);
 
         assertThatThrownBy(() -> loops.start("a", stepper)).isInstanceOf(IllegalArgumentException.class);
-        assertThat(loops.stop("a", SECOND)).isTrue();
-        assertThat(loops.stop("never started", SECOND)).isTrue();
+        assertThat(loops.stop()).isTrue();
+        assertThat(loops.stop()).isTrue();
     }
 }
