@@ -24,7 +24,7 @@
     <!-- The JVM flags of every process. io.openwit.base.process.JvmFlags checks them at start. -->
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
 
-    <!-- Error Prone runs only the checks that fail a build. The profile `warnings` adds the others. -->
+    <!-- Error Prone runs only the checks that fail a build. The profiles `warnings` and `nightly` add the others. -->
     <errorprone.checks>-XepDisableAllWarnings</errorprone.checks>
 
     <!-- How many inputs each fuzz target gets in `nightly`, and each property of jqwik in a build. -->
@@ -669,6 +669,7 @@
     <profile>
       <id>nightly</id>
       <properties>
+        <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>
