@@ -53,6 +53,7 @@ final class HttpPage implements Page {
                                 Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.
 
                                 A path below `/api` answers 401 without a valid token.
+                                It answers 413 to a body over 1 MiB.
                                 Every path answers 503 if too many requests are in flight; `/metrics` and `/health` have a limit of their own.
                                 An error has the body `{"error": "…"}`. `HEAD` works wherever `GET` does.
                                 """);
