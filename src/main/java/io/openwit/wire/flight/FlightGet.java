@@ -1,15 +1,14 @@
 package io.openwit.wire.flight;
 
-import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -36,18 +35,12 @@ public final class FlightGet {
     private static final class Pieces implements Marshaller<Piece> {
         @Override
         public InputStream stream(Piece piece) {
-            byte[] body = new byte[piece.body.remaining()];
-            piece.body.duplicate().get(body);
-            byte[] message = new byte[CodedOutputStream.computeStringSize(FlightMessage.APP_METADATA, piece.text)
-                    + CodedOutputStream.computeByteArraySize(FlightMessage.BODY, body)];
-            try {
-                CodedOutputStream out = CodedOutputStream.newInstance(message);
-                out.writeString(FlightMessage.APP_METADATA, piece.text);
-                out.writeByteArray(FlightMessage.BODY, body);
-            } catch (IOException e) {
-                throw new UncheckedIOException("an array cannot fail", e);
-            }
-            return new ByteArrayInputStream(message);
+            return UnknownFieldSet.newBuilder()
+                    .mergeLengthDelimitedField(FlightMessage.APP_METADATA, ByteString.copyFromUtf8(piece.text))
+                    .mergeLengthDelimitedField(FlightMessage.BODY, ByteString.copyFrom(piece.body.duplicate()))
+                    .build()
+                    .toByteString()
+                    .newInput();
         }
 
         @Override

@@ -2,19 +2,16 @@ package io.openwit.wire.flight;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
+import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.NodeId;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 
 /// An ingest node tells the endpoint the epoch of its start. From then on the endpoint refuses the batches of earlier
 /// starts. The endpoint answers with the highest epoch that it knows of the node.
@@ -49,41 +46,20 @@ public record SenderEpoch(NodeId sender, long epoch) {
         return new SenderEpoch(new NodeId(text.substring(0, space)), Long.parseLong(text.substring(space + 1)));
     }
 
-    /// `Action { string type = 1; bytes body = 2 }`.
+    /// `Action { string type = 1; bytes body = 2 }`. Protobuf's own [Any] has the same form.
     private static final class Action implements Marshaller<SenderEpoch> {
-        private static final int TYPE_FIELD = 1;
-        private static final int BODY_FIELD = 2;
-
         @Override
         public InputStream stream(SenderEpoch value) {
-            byte[] body = (value.sender + " " + value.epoch).getBytes(US_ASCII);
-            byte[] message = new byte[CodedOutputStream.computeStringSize(TYPE_FIELD, TYPE)
-                    + CodedOutputStream.computeByteArraySize(BODY_FIELD, body)];
-            try {
-                CodedOutputStream out = CodedOutputStream.newInstance(message);
-                out.writeString(TYPE_FIELD, TYPE);
-                out.writeByteArray(BODY_FIELD, body);
-            } catch (IOException e) {
-                throw new UncheckedIOException("an array cannot fail", e);
-            }
-            return new ByteArrayInputStream(message);
+            ByteString body = ByteString.copyFrom(value.sender + " " + value.epoch, US_ASCII);
+            return Any.newBuilder().setTypeUrl(TYPE).setValue(body).build().toByteString().newInput();
         }
 
         @Override
         public SenderEpoch parse(InputStream message) {
-            String type = "";
-            String body = "";
             try {
-                CodedInputStream in = CodedInputStream.newInstance(message.readAllBytes());
-                for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                    switch (WireFormat.getTagFieldNumber(tag)) {
-                        case TYPE_FIELD -> type = in.readString();
-                        case BODY_FIELD -> body = new String(in.readByteArray(), US_ASCII);
-                        default -> in.skipField(tag);
-                    }
-                }
-                if (type.equals(TYPE)) {
-                    return SenderEpoch.parse(body);
+                Any action = Any.parseFrom(message);
+                if (action.getTypeUrl().equals(TYPE)) {
+                    return SenderEpoch.parse(action.getValue().toString(US_ASCII));
                 }
             } catch (IOException | IllegalArgumentException e) {
                 throw Status.INVALID_ARGUMENT
