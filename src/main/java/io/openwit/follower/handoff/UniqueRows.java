@@ -8,11 +8,10 @@ import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.read.RowFilter;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.RootAllocator;
 
 /// Removes duplicates from the rows of a frame. Rows without duplicates keep their sealed bytes; the others are sealed
 /// again. Owned by one thread.
@@ -20,7 +19,6 @@ public final class UniqueRows implements AutoCloseable {
     /// The memory for one batch that is opened and sealed again.
     public static final long MAX_BYTES = 512L << 20;
 
-    private final BufferAllocator allocator = new RootAllocator(MAX_BYTES);
     private final RowOpener opener = new RowOpener(MAX_BYTES);
     private final Sealer sealer = new Sealer(Sealer.Codec.LZ4_FRAME);
 
@@ -31,7 +29,7 @@ public final class UniqueRows implements AutoCloseable {
     public ByteBuffer of(Frame frame) throws IOException, MalformedBatchException {
         ByteBuffer rows = frame.lentRows();
         return frame.hasDuplicates()
-                ? RowFilter.keep(frame.header().signal(), rows, frame.keep(), allocator, sealer)
+                ? RowFilter.keep(rows, openOnce(frame.header().signal(), rows), frame.keep(), sealer)
                 : rows;
     }
 
@@ -42,19 +40,26 @@ public final class UniqueRows implements AutoCloseable {
     /// @throws MalformedBatchException the rows are not what was sealed
     public ChosenRows of(Signal signal, ByteBuffer sealed, BitSet wanted, Selection selection)
             throws MalformedBatchException {
-        if (selection.looksAtRows(signal)) {
-            selection.narrow(opener.open(signal, sealed), wanted);
+        SealedRows opened = selection.looksAtRows(signal) ? opener.open(signal, sealed) : null;
+        if (opened != null) {
+            selection.narrow(opened, wanted);
         }
         int count = wanted.cardinality();
         if (count == 0) {
             return new ChosenRows(ByteBuffer.allocate(0), 0);
         }
-        boolean isWhole = count == SealedMessages.of(sealed).record().rows();
-        return new ChosenRows(isWhole ? sealed : RowFilter.keep(signal, sealed, wanted, allocator, sealer), count);
+        if (count == SealedMessages.of(sealed).record().rows()) {
+            return new ChosenRows(sealed, count);
+        }
+        SealedRows rows = opened == null ? openOnce(signal, sealed) : opened;
+        return new ChosenRows(RowFilter.keep(sealed, rows, wanted, sealer), count);
+    }
+
+    /// Duplicates are rare, so no memory is kept for the next batch that has some.
+    private static SealedRows openOnce(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
+        return new RowOpener(MAX_BYTES).open(signal, sealed);
     }
 
     @Override
-    public void close() {
-        allocator.close();
-    }
+    public void close() {}
 }

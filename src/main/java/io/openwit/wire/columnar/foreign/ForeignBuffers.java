@@ -3,8 +3,7 @@ package io.openwit.wire.columnar.foreign;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.codec.Lz4Frame;
-import io.openwit.wire.columnar.codec.ZstdCodec;
+import io.openwit.wire.columnar.codec.CompressionCodecs;
 import java.nio.ByteBuffer;
 import org.apache.arrow.flatbuf.BodyCompression;
 import org.apache.arrow.flatbuf.Buffer;
@@ -109,8 +108,8 @@ final class ForeignBuffers {
         ByteBuffer out = ByteBuffer.wrap(content, 0, (int) opened);
         try {
             switch (compression.codec()) {
-                case CompressionType.LZ4_FRAME -> Lz4Frame.decompress(in, out);
-                case CompressionType.ZSTD -> ZstdCodec.decompress(in, out);
+                case CompressionType.LZ4_FRAME, CompressionType.ZSTD ->
+                    CompressionCodecs.decompress(compression.codec(), in, out);
                 default -> throw new MalformedBatchException("unknown compression " + compression.codec()
                         + ": use lz4, zstd or none");
             }

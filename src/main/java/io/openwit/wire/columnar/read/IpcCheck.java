@@ -1,7 +1,5 @@
 package io.openwit.wire.columnar.read;
 
-import static java.nio.ByteOrder.LITTLE_ENDIAN;
-
 import io.openwit.base.model.MalformedBatchException;
 import java.nio.ByteBuffer;
 import org.apache.arrow.flatbuf.Buffer;
@@ -149,41 +147,29 @@ public final class IpcCheck {
     /// @param sealed complete messages, each already checked by [#message]
     public static long openedBytes(ByteBuffer sealed) throws MalformedBatchException {
         try {
-            return sumOpenedBytes(sealed);
+            long opened = 0;
+            for (SealedMessages.Message message : SealedMessages.of(sealed)) {
+                opened += openedBytes(message);
+            }
+            return opened;
         } catch (RuntimeException | AssertionError e) {
             throw new MalformedBatchException("an IPC message is not a flatbuffer: " + e, e);
         }
     }
 
-    private static long sumOpenedBytes(ByteBuffer sealed) throws MalformedBatchException {
-        ByteBuffer in = sealed.slice().order(LITTLE_ENDIAN);
-        long opened = 0;
-        while (in.hasRemaining()) {
-            int headerBytes = in.getInt(in.position() + 4);
-            ByteBuffer header = in.slice(in.position() + 8, headerBytes).order(LITTLE_ENDIAN);
-            Message message = Message.getRootAsMessage(header);
-            int bodyAt = in.position() + 8 + headerBytes;
-            RecordBatch batch = recordBatch(message);
-            if (batch != null) {
-                opened += openedBytes(batch, in, bodyAt);
-            }
-            in.position(bodyAt + (int) message.bodyLength());
-        }
-        return opened;
-    }
-
-    private static long openedBytes(RecordBatch batch, ByteBuffer in, int bodyAt) throws MalformedBatchException {
+    private static long openedBytes(SealedMessages.Message message) throws MalformedBatchException {
+        RecordBatch batch = message.batch();
         long opened = 0;
         for (int i = 0; i < batch.buffersLength(); i++) {
             Buffer buffer = batch.buffers(i);
-            if (batch.compression() == null || buffer.length() == 0) {
+            if (message.codec() == SealedMessages.NO_CODEC || buffer.length() == 0) {
                 opened += buffer.length();
                 continue;
             }
             if (buffer.length() < Long.BYTES) {
                 throw new MalformedBatchException("compressed buffer " + i + " has no length prefix");
             }
-            long length = in.getLong(bodyAt + (int) buffer.offset());
+            long length = message.declaredBytes(buffer);
             if (length < -1 || length > Integer.MAX_VALUE) {
                 throw new MalformedBatchException("compressed buffer " + i + " declares " + length + " bytes");
             }

@@ -23,9 +23,9 @@ public final class OpenedColumn {
     private final byte[] validity;
 
     /// The values: numbers and ids of `width` bytes each, bits, texts, or dictionary indices.
-    private final byte[] values;
+    final byte[] values;
 
-    private final int width;
+    final int width;
     private final boolean signed;
 
     /// Offsets of texts in [#values], or of lists in their elements; empty for other types.

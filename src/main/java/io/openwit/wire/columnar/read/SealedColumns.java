@@ -1,6 +1,5 @@
 package io.openwit.wire.columnar.read;
 
-import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.MalformedBatchException;
@@ -8,21 +7,13 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.codec.CompressionCodecs;
-import io.openwit.wire.columnar.codec.Lz4Frame;
-import io.openwit.wire.columnar.codec.ZstdCodec;
+import io.openwit.wire.columnar.read.SealedMessages.Message;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
-import org.apache.arrow.flatbuf.BodyCompression;
-import org.apache.arrow.flatbuf.Buffer;
-import org.apache.arrow.flatbuf.CompressionType;
-import org.apache.arrow.flatbuf.Message;
-import org.apache.arrow.flatbuf.RecordBatch;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
@@ -36,9 +27,6 @@ public final class SealedColumns {
     /// For each signal: the place after its last field.
     private static final Map<Signal, Place> ENDS = new EnumMap<>(Signal.class);
 
-    /// LZ4 needs a byte for each 255 bytes of a match. Source: LZ4 Block Format Description.
-    private static final int MAX_LZ4_GROWTH = 255;
-
     static {
         for (Signal signal : Signal.values()) {
             Map<Field, Place> places = new IdentityHashMap<>();
@@ -51,21 +39,13 @@ public final class SealedColumns {
         }
     }
 
-    private static final int NO_CODEC = Integer.MIN_VALUE;
-
     private final Signal signal;
     private final Map<Field, Place> places;
-    private final Part rows;
-    private final Map<Long, Part> dictionaries = new HashMap<>();
+    private final Message rows;
+    private final Map<Long, Message> dictionaries = new HashMap<>();
 
     /// Where a field begins in a record batch. Its members follow it.
     private record Place(int node, int buffer) {}
-
-    /// The buffers of a record batch or of a dictionary.
-    ///
-    /// @param body in little-endian order
-    /// @param codec a [CompressionType], or [#NO_CODEC]
-    private record Part(RecordBatch batch, ByteBuffer body, int codec) {}
 
     /// Finds the columns in sealed rows.
     ///
@@ -74,26 +54,15 @@ public final class SealedColumns {
         return new SealedColumns(signal, SealedMessages.of(sealed));
     }
 
-    private SealedColumns(Signal signal, SealedMessages messages) throws MalformedBatchException {
+    private SealedColumns(Signal signal, SealedMessages messages) {
         this.signal = signal;
         places = requireNonNull(PLACES.get(signal));
-        rows = part(messages.record());
-        for (SealedMessages.Message message : messages) {
+        rows = messages.record();
+        for (Message message : messages) {
             if (message.kind() == SealedMessages.Kind.DICTIONARY) {
-                dictionaries.put(message.dictionaryId(), part(message));
+                dictionaries.put(message.dictionaryId(), message);
             }
         }
-    }
-
-    private static Part part(SealedMessages.Message message) throws MalformedBatchException {
-        Message header = Message.getRootAsMessage(message.metadata().duplicate().order(LITTLE_ENDIAN));
-        RecordBatch batch = IpcCheck.recordBatch(header);
-        if (batch == null) {
-            throw new MalformedBatchException("an IPC message has no record batch");
-        }
-        BodyCompression compression = batch.compression();
-        ByteBuffer body = message.body().duplicate().order(LITTLE_ENDIAN);
-        return new Part(batch, body, compression == null ? NO_CODEC : compression.codec());
     }
 
     private static Place place(Field field, Place here, Map<Field, Place> places) {
@@ -117,7 +86,7 @@ public final class SealedColumns {
     ///
     /// @throws IllegalArgumentException the numbers differ
     void checkLayout() {
-        Place end = new Place(rows.batch.nodesLength(), rows.batch.buffersLength());
+        Place end = new Place(rows.batch().nodesLength(), rows.batch().buffersLength());
         if (!end.equals(ENDS.get(signal))) {
             throw new IllegalArgumentException("its " + end.node + " columns are not those of " + signal.schema());
         }
@@ -140,10 +109,10 @@ public final class SealedColumns {
         require(field, values(field), count);
         int validity = place(field).buffer;
         int content = validity + 1;
-        if (bytes(rows, validity) > 0) {
-            require(field, bytes(rows, validity), count + 7 >>> 3);
+        if (rows.bytes(validity) > 0) {
+            require(field, rows.bytes(validity), count + 7 >>> 3);
         }
-        if (!(field.getType() instanceof ArrowType.Struct) && bytes(rows, content) == 0 && areAllNull(field)) {
+        if (!(field.getType() instanceof ArrowType.Struct) && rows.bytes(content) == 0 && areAllNull(field)) {
             return;
         }
         switch (field.getType()) {
@@ -151,20 +120,20 @@ public final class SealedColumns {
             case ArrowType.Map _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
             case ArrowType.List _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
             case ArrowType.Utf8 _ when field.getDictionary() == null ->
-                require(field, bytes(rows, content + 1), last(field, rows, content, count));
+                require(field, rows.bytes(content + 1), last(field, rows, content, count));
             case ArrowType.Utf8 _ -> {
-                require(field, bytes(rows, content), (long) count * Integer.BYTES);
-                Part dictionary = dictionaries.get(field.getDictionary().getId());
-                if (dictionary != null && dictionary.batch.length() > 0) {
-                    require(field, bytes(dictionary, 2), last(field, dictionary, 1, texts(field)));
+                require(field, rows.bytes(content), (long) count * Integer.BYTES);
+                Message dictionary = dictionaries.get(field.getDictionary().getId());
+                if (dictionary != null && dictionary.rows() > 0) {
+                    require(field, dictionary.bytes(2), last(field, dictionary, 1, texts(field)));
                 }
             }
-            case ArrowType.Bool _ -> require(field, bytes(rows, content), count + 7 >>> 3);
+            case ArrowType.Bool _ -> require(field, rows.bytes(content), count + 7 >>> 3);
             case ArrowType.FixedSizeBinary id ->
-                require(field, bytes(rows, content), (long) count * id.getByteWidth());
+                require(field, rows.bytes(content), (long) count * id.getByteWidth());
             case ArrowType.Int number ->
-                require(field, bytes(rows, content), (long) count * number.getBitWidth() / Byte.SIZE);
-            default -> require(field, bytes(rows, content), (long) count * Long.BYTES);
+                require(field, rows.bytes(content), (long) count * number.getBitWidth() / Byte.SIZE);
+            default -> require(field, rows.bytes(content), (long) count * Long.BYTES);
         }
     }
 
@@ -175,10 +144,10 @@ public final class SealedColumns {
     }
 
     /// The last of `count + 1` offsets.
-    private static int last(Field field, Part part, int buffer, int count) {
-        require(field, bytes(part, buffer), (count + 1L) * Integer.BYTES);
+    private static int last(Field field, Message part, int buffer, int count) {
+        require(field, part.bytes(buffer), (count + 1L) * Integer.BYTES);
         Bytes offsets = new Bytes(0);
-        read(part, buffer, offsets);
+        part.read(buffer, offsets);
         return LittleEndian.getInt(offsets.array, count * Integer.BYTES);
     }
 
@@ -190,16 +159,16 @@ public final class SealedColumns {
     }
 
     public int rows() {
-        return Math.toIntExact(rows.batch.length());
+        return Math.toIntExact(rows.rows());
     }
 
     /// Number of values of a field of the signal's schema, nulls included.
     public int values(Field field) {
-        return Math.toIntExact(rows.batch.nodes(place(field).node).length());
+        return Math.toIntExact(rows.batch().nodes(place(field).node).length());
     }
 
     boolean hasNulls(Field field) {
-        return rows.batch.nodes(place(field).node).nullCount() > 0;
+        return rows.batch().nodes(place(field).node).nullCount() > 0;
     }
 
     private Place place(Field field) {
@@ -221,91 +190,39 @@ public final class SealedColumns {
 
     /// Size of one of the field's buffers after decompression.
     long bytes(Field field, int buffer) {
-        return bytes(rows, place(field).buffer + buffer);
+        return rows.bytes(place(field).buffer + buffer);
     }
 
     /// Reads one of the field's buffers: 1 has the values or offsets, and 2 the texts.
     ///
     /// @param into is overwritten
     public void read(Field field, int buffer, Bytes into) {
-        read(rows, place(field).buffer + buffer, into);
+        rows.read(place(field).buffer + buffer, into);
     }
 
     /// Number of texts in the dictionary of a field.
     public int texts(Field field) {
-        return Math.toIntExact(dictionary(field).batch.length());
+        return Math.toIntExact(dictionary(field).rows());
     }
 
     /// Size of one of the buffers of a field's dictionary after decompression; 0 if the rows have no such dictionary.
     public long dictionaryBytes(Field field, int buffer) {
-        Part dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
-        return dictionary == null ? 0 : bytes(dictionary, buffer);
+        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+        return dictionary == null ? 0 : dictionary.bytes(buffer);
     }
 
     /// Reads one of the buffers of a field's dictionary: 1 has the offsets and 2 the texts.
     ///
     /// @param into is overwritten
     public void readDictionary(Field field, int buffer, Bytes into) {
-        read(dictionary(field), buffer, into);
+        dictionary(field).read(buffer, into);
     }
 
-    private Part dictionary(Field field) {
-        Part dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+    private Message dictionary(Field field) {
+        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
         if (dictionary == null) {
             throw new IllegalArgumentException("column " + field.getName() + " has no dictionary");
         }
         return dictionary;
-    }
-
-    private static void read(Part part, int number, Bytes into) {
-        into.truncate(0);
-        Buffer buffer = part.batch.buffers(number);
-        int length = Math.toIntExact(buffer.length());
-        if (length == 0) {
-            return;
-        }
-        int at = Math.toIntExact(buffer.offset());
-        int prefix = part.codec == NO_CODEC ? 0 : Long.BYTES;
-        Objects.checkFromIndexSize(at, length, part.body.limit());
-        Objects.checkIndex(prefix, length + 1);
-        if (!isCompressed(part, buffer)) {
-            into.room(length - prefix);
-            part.body.get(at + prefix, into.array, 0, length - prefix);
-            return;
-        }
-        int opened = CompressionCodecs.bytes(openedBytes(part, buffer));
-        if (part.codec != CompressionType.ZSTD && opened / MAX_LZ4_GROWTH > length) {
-            throw new IllegalArgumentException("an lz4 frame of " + length + " bytes cannot hold " + opened);
-        }
-        into.room(opened);
-        ByteBuffer frame = part.body.slice(at + prefix, length - prefix);
-        ByteBuffer content = ByteBuffer.wrap(into.array, 0, into.size);
-        if (part.codec == CompressionType.ZSTD) {
-            ZstdCodec.decompress(inArray(frame), content);
-        } else {
-            Lz4Frame.decompress(frame, content);
-        }
-    }
-
-    /// Size of a buffer after decompression.
-    private static long bytes(Part part, int number) {
-        Buffer buffer = part.batch.buffers(number);
-        if (buffer.length() == 0 || part.codec == NO_CODEC) {
-            return buffer.length();
-        }
-        return isCompressed(part, buffer) ? openedBytes(part, buffer) : buffer.length() - Long.BYTES;
-    }
-
-    /// Whether a buffer with content is compressed. A compressed batch can also have others.
-    private static boolean isCompressed(Part part, Buffer buffer) {
-        return part.codec != NO_CODEC && openedBytes(part, buffer) != -1;
-    }
-
-    private static long openedBytes(Part part, Buffer buffer) {
-        return part.body.getLong(Math.toIntExact(buffer.offset()));
-    }
-
-    private static ByteBuffer inArray(ByteBuffer bytes) {
-        return bytes.hasArray() ? bytes : ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
     }
 }

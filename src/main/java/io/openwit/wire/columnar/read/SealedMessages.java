@@ -3,10 +3,16 @@ package io.openwit.wire.columnar.read;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.codec.CompressionCodecs;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
+import org.apache.arrow.flatbuf.BodyCompression;
+import org.apache.arrow.flatbuf.Buffer;
+import org.apache.arrow.flatbuf.CompressionType;
 import org.apache.arrow.flatbuf.DictionaryBatch;
 import org.apache.arrow.flatbuf.MessageHeader;
 import org.apache.arrow.flatbuf.RecordBatch;
@@ -16,6 +22,11 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
     /// More dictionaries than any schema has. The limit is necessary because Arrow's reader calls itself for each
     /// dictionary.
     static final int MAX_DICTIONARIES = 256;
+
+    static final int NO_CODEC = Integer.MIN_VALUE;
+
+    /// LZ4 needs a byte for each 255 bytes of a match. Source: LZ4 Block Format Description.
+    private static final int MAX_LZ4_GROWTH = 255;
 
     private static final int CONTINUATION = 0xFFFFFFFF;
     private static final int PREFIX_BYTES = 8;
@@ -32,10 +43,66 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
     ///
     /// @param dictionaryId id of the dictionary; -1 for the record batch
     /// @param rows number of rows in the record batch, or of entries in the dictionary
+    /// @param batch locates the columns in the body
+    /// @param codec a [CompressionType], or [SealedMessages#NO_CODEC]
     /// @param encapsulated marker, length, metadata and body
     /// @param metadata the flatbuffer with its padding, without marker and length
+    /// @param body in little-endian order
     public record Message(
-            Kind kind, long dictionaryId, long rows, ByteBuffer encapsulated, ByteBuffer metadata, ByteBuffer body) {}
+            Kind kind,
+            long dictionaryId,
+            long rows,
+            RecordBatch batch,
+            int codec,
+            ByteBuffer encapsulated,
+            ByteBuffer metadata,
+            ByteBuffer body) {
+        /// Decompresses one buffer of the body.
+        ///
+        /// @param into is overwritten
+        void read(int number, Bytes into) {
+            into.truncate(0);
+            Buffer buffer = batch.buffers(number);
+            int length = Math.toIntExact(buffer.length());
+            if (length == 0) {
+                return;
+            }
+            int at = Math.toIntExact(buffer.offset());
+            int prefix = codec == NO_CODEC ? 0 : Long.BYTES;
+            Objects.checkFromIndexSize(at, length, body.limit());
+            Objects.checkIndex(prefix, length + 1);
+            if (!isCompressed(buffer)) {
+                into.room(length - prefix);
+                body.get(at + prefix, into.array, 0, length - prefix);
+                return;
+            }
+            int opened = CompressionCodecs.bytes(declaredBytes(buffer));
+            if (codec != CompressionType.ZSTD && opened / MAX_LZ4_GROWTH > length) {
+                throw new IllegalArgumentException("an lz4 frame of " + length + " bytes cannot hold " + opened);
+            }
+            into.room(opened);
+            ByteBuffer frame = body.slice(at + prefix, length - prefix);
+            CompressionCodecs.decompress(codec, frame, ByteBuffer.wrap(into.array, 0, into.size));
+        }
+
+        /// Size of a buffer after decompression.
+        long bytes(int number) {
+            Buffer buffer = batch.buffers(number);
+            if (buffer.length() == 0 || codec == NO_CODEC) {
+                return buffer.length();
+            }
+            return isCompressed(buffer) ? declaredBytes(buffer) : buffer.length() - Long.BYTES;
+        }
+
+        /// Whether a buffer with content is compressed. A compressed batch can also have others.
+        private boolean isCompressed(Buffer buffer) {
+            return codec != NO_CODEC && declaredBytes(buffer) != -1;
+        }
+
+        long declaredBytes(Buffer buffer) {
+            return body.getLong(Math.toIntExact(buffer.offset()));
+        }
+    }
 
     private SealedMessages(List<Message> messages) {
         this.messages = messages;
@@ -90,22 +157,21 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
     private static Message describe(
             org.apache.arrow.flatbuf.Message message, ByteBuffer encapsulated, ByteBuffer metadata, ByteBuffer body)
             throws MalformedBatchException {
-        if (message.headerType() == MessageHeader.DictionaryBatch
-                && message.header(new DictionaryBatch()) instanceof DictionaryBatch dictionary
-                && dictionary.data() != null) {
+        RecordBatch batch = IpcCheck.recordBatch(message);
+        if (batch == null) {
+            throw new MalformedBatchException("sealed rows have a message of the unknown kind " + message.headerType());
+        }
+        Kind kind = message.headerType() == MessageHeader.RecordBatch ? Kind.RECORD : Kind.DICTIONARY;
+        long id = -1;
+        if (kind == Kind.DICTIONARY && message.header(new DictionaryBatch()) instanceof DictionaryBatch dictionary) {
+            id = dictionary.id();
             if (dictionary.isDelta()) {
                 throw new MalformedBatchException(
-                        "a message has a part of dictionary " + dictionary.id()
-                                + ": sealed rows must have it as a whole");
+                        "a message has a part of dictionary " + id + ": sealed rows must have it as a whole");
             }
-            return new Message(
-                    Kind.DICTIONARY, dictionary.id(), dictionary.data().length(), encapsulated, metadata, body);
         }
-        if (message.headerType() == MessageHeader.RecordBatch
-                && message.header(new RecordBatch()) instanceof RecordBatch batch) {
-            return new Message(Kind.RECORD, -1, batch.length(), encapsulated, metadata, body);
-        }
-        throw new MalformedBatchException("sealed rows have a message of the unknown kind " + message.headerType());
+        int codec = batch.compression() instanceof BodyCompression compression ? compression.codec() : NO_CODEC;
+        return new Message(kind, id, batch.length(), batch, codec, encapsulated, metadata, body.order(LITTLE_ENDIAN));
     }
 
     @Override

@@ -51,14 +51,11 @@ class RowFilterTest {
         last.set(ROWS - 1);
         masks.add(last);
 
-        try (BufferAllocator allocator = new RootAllocator(64 << 20)) {
-            for (BitSet mask : masks) {
-                ByteBuffer kept = RowFilter.keep(signal, rows, mask, allocator, new Sealer());
+        for (BitSet mask : masks) {
+            ByteBuffer kept = keep(signal, rows, mask, new Sealer());
 
-                List<Map<String, Object>> expected = mask.stream().mapToObj(all::get).toList();
-                assertThat(OpenedRows.of(signal, kept)).isEqualTo(expected);
-                assertThat(allocator.getAllocatedMemory()).isZero();
-            }
+            List<Map<String, Object>> expected = mask.stream().mapToObj(all::get).toList();
+            assertThat(OpenedRows.of(signal, kept)).isEqualTo(expected);
         }
     }
 
@@ -70,13 +67,11 @@ class RowFilterTest {
         BitSet second = new BitSet();
         second.set(50, 60);
 
-        try (BufferAllocator allocator = new RootAllocator()) {
-            ByteBuffer once = RowFilter.keep(Signal.TRACES, rows, first, allocator, new Sealer());
-            ByteBuffer twice = RowFilter.keep(Signal.TRACES, once, second, allocator, new Sealer(Sealer.Codec.NONE));
+        ByteBuffer once = keep(Signal.TRACES, rows, first, new Sealer());
+        ByteBuffer twice = keep(Signal.TRACES, once, second, new Sealer(Sealer.Codec.NONE));
 
-            assertThat(OpenedRows.of(Signal.TRACES, twice))
-                    .isEqualTo(OpenedRows.of(Signal.TRACES, rows).subList(150, 160));
-        }
+        assertThat(OpenedRows.of(Signal.TRACES, twice))
+                .isEqualTo(OpenedRows.of(Signal.TRACES, rows).subList(150, 160));
     }
 
     @Test
@@ -85,12 +80,10 @@ class RowFilterTest {
         BitSet beyond = new BitSet();
         beyond.set(3);
 
-        try (BufferAllocator allocator = new RootAllocator()) {
-            assertThatThrownBy(() -> RowFilter.keep(Signal.LOGS, rows, beyond, allocator, new Sealer()))
-                    .isInstanceOf(MalformedBatchException.class);
-            assertThatThrownBy(() -> RowFilter.keep(Signal.LOGS, rows, new BitSet(), allocator, new Sealer()))
-                    .isInstanceOf(IllegalArgumentException.class);
-        }
+        assertThatThrownBy(() -> keep(Signal.LOGS, rows, beyond, new Sealer()))
+                .isInstanceOf(MalformedBatchException.class);
+        assertThatThrownBy(() -> keep(Signal.LOGS, rows, new BitSet(), new Sealer()))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     /// Arrow's reader recurses once for each dictionary.
@@ -106,10 +99,8 @@ class RowFilterTest {
         BitSet first = new BitSet();
         first.set(0);
 
-        try (BufferAllocator allocator = new RootAllocator()) {
-            assertThatThrownBy(() -> RowFilter.keep(Signal.LOGS, many, first, allocator, new Sealer()))
-                    .isInstanceOf(MalformedBatchException.class);
-        }
+        assertThatThrownBy(() -> keep(Signal.LOGS, many, first, new Sealer()))
+                .isInstanceOf(MalformedBatchException.class);
     }
 
     /// No allocator counts the memory that a codec allocates directly.
@@ -119,18 +110,16 @@ class RowFilterTest {
         BitSet first = new BitSet();
         first.set(0);
         Sealer sealer = new Sealer();
-        try (BufferAllocator allocator = new RootAllocator()) {
-            for (int i = 0; i < 200; i++) {
-                RowFilter.keep(Signal.LOGS, rows, first, allocator, sealer);
-            }
-            long before = allocatedNatively();
-            for (int i = 0; i < 3000; i++) {
-                RowFilter.keep(Signal.LOGS, rows, first, allocator, sealer);
-            }
-
-            // A compressor's state has 16 KiB. One per dictionary would be a gigabyte here.
-            assertThat(allocatedNatively() - before).isLessThan(300L << 20);
+        for (int i = 0; i < 200; i++) {
+            keepAndLoad(rows, first, sealer);
         }
+        long before = allocatedNatively();
+        for (int i = 0; i < 3000; i++) {
+            keepAndLoad(rows, first, sealer);
+        }
+
+        // A compressor's state has 16 KiB. One per dictionary would be a gigabyte here.
+        assertThat(allocatedNatively() - before).isLessThan(300L << 20);
     }
 
     /// Number of bytes that this process has allocated with malloc. Unlike resident memory, it does not include the
@@ -156,17 +145,28 @@ class RowFilterTest {
         Random random = new Random(5);
         int malformed = 0;
 
-        // Arrow's reader leaks buffers of a malformed batch, so the allocator is not closed here.
-        BufferAllocator allocator = new RootAllocator(256 << 20);
         for (int i = 0; i < 300; i++) {
             byte[] damaged = BatchCopy.bytes(rows);
             damaged[random.nextInt(damaged.length)] ^= (byte) (1 + random.nextInt(255));
             try {
-                RowFilter.keep(Signal.LOGS, ByteBuffer.wrap(damaged), all, allocator, new Sealer());
+                keep(Signal.LOGS, ByteBuffer.wrap(damaged), all, new Sealer());
             } catch (MalformedBatchException e) {
                 malformed++;
             }
         }
         assertThat(malformed).isPositive();
+    }
+
+    private static ByteBuffer keep(Signal signal, ByteBuffer rows, BitSet kept, Sealer sealer)
+            throws MalformedBatchException {
+        return RowFilter.keep(rows, new RowOpener(256 << 20).open(signal, rows), kept, sealer);
+    }
+
+    /// Also loads the result with Arrow's reader, as storage does.
+    private static void keepAndLoad(ByteBuffer rows, BitSet kept, Sealer sealer) throws Exception {
+        try (BufferAllocator allocator = new RootAllocator();
+                var reader = BatchOpener.open(Signal.LOGS, keep(Signal.LOGS, rows, kept, sealer), allocator)) {
+            assertThat(reader.loadNextBatch()).isTrue();
+        }
     }
 }

@@ -9,9 +9,6 @@ import io.openwit.wire.columnar.RandomRows;
 import io.openwit.wire.columnar.Sealer;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.OutOfMemoryException;
-import org.apache.arrow.memory.RootAllocator;
 
 /// Fuzzing target: treats any bytes as the header of a batch and as sealed rows.
 ///
@@ -22,7 +19,6 @@ public final class SealedRowsTarget {
     private static final int ROWS = 20;
     private static final byte[][] SEALED = sealed();
 
-    private static BufferAllocator allocator = new RootAllocator(MAX_OPENED_BYTES);
     private static final Sealer SEALER = new Sealer(Sealer.Codec.NONE);
     private static final RequestWriter WRITER = new RequestWriter();
 
@@ -80,14 +76,12 @@ public final class SealedRowsTarget {
             }
             BitSet first = new BitSet();
             first.set(0);
-            ByteBuffer kept = RowFilter.keep(signal, bytes, first, allocator, SEALER);
+            ByteBuffer kept = RowFilter.keep(bytes, new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
             if (SealedMessages.of(kept).record().rows() != 1) {
                 throw new AssertionError("one row was kept, and others came out");
             }
         } catch (MalformedBatchException expected) {
-            renewAllocator();
-        } catch (OutOfMemoryException e) {
-            throw new AssertionError("memory was asked for that the bytes do not have", e);
+            // This is the only allowed exception.
         }
     }
 
@@ -100,13 +94,6 @@ public final class SealedRowsTarget {
             WRITER.append(rows, all, 1 << 20);
         } catch (MalformedBatchException expected) {
             // This is the only allowed exception.
-        }
-    }
-
-    /// Replaces the allocator, because Arrow's reader leaks buffers of a malformed batch.
-    private static void renewAllocator() {
-        if (allocator.getAllocatedMemory() > MAX_OPENED_BYTES / 2) {
-            allocator = new RootAllocator(MAX_OPENED_BYTES);
         }
     }
 
