@@ -295,6 +295,9 @@ final class WriteLoop implements Stepper {
         LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop", cause);
         telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + cause);
         failAll();
+        if (cause instanceof Invariant.Broken mistake) {
+            throw mistake; // ends the process too, but does not blame the disk
+        }
         onPoison.run();
     }
 

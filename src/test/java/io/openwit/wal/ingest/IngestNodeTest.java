@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.Batch;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
@@ -543,6 +544,19 @@ class IngestNodeTest {
         assertThat(consume(TestBatches.of("b"))).isInstanceOf(Outcome.Unavailable.class);
         node.writeLoop().step();
         assertThat(poisonings).hasValue(1);
+    }
+
+    @Test
+    void aBrokenInvariantPoisonsTheNodeWithoutBlamingTheDisk() throws IOException {
+        open();
+        node.wal().append(node.wal().stamp(), List.of(TestBatches.entry(TestBatches.of("never forced"))));
+        Call call = new Call(TestBatches.of("a"));
+
+        assertThatThrownBy(node.writeLoop()::step).isInstanceOf(Invariant.Broken.class);
+
+        assertThat(call.outcome()).isInstanceOf(Outcome.Unavailable.class);
+        assertThat(node.poisoned()).isTrue();
+        assertThat(poisonings).hasValue(0);
     }
 
     @Test
