@@ -15,7 +15,6 @@ final class BatchWalk implements WalVerifier.Visit, SegmentVerifier.Visitor {
     private final long to;
     private final BatchReader reader;
     private long oldest = -1;
-    private long end;
     private @Nullable SegmentHeader header;
 
     /// Positions of the originals in the last group that is no copy, and in the copies behind it. A copy repeats
@@ -33,25 +32,15 @@ final class BatchWalk implements WalVerifier.Visit, SegmentVerifier.Visitor {
         return oldest < 0 ? Optional.empty() : Optional.of(new WalPosition(oldest));
     }
 
-    /// Position behind the last group that was read.
-    long end() {
-        return end;
-    }
-
     @Override
-    public void read(SegmentVerifier walk) throws IOException {
+    public Optional<WalVerifier.SegmentReport> read(SegmentVerifier walk) throws IOException {
         header = walk.header();
         if (oldest < 0) {
             oldest = walk.header().first();
         }
-        if (!walk.endsBefore(from) && walk.header().first() < to && !reader.enough()) {
-            walk.run(this, false);
-            end = walk.end();
-        }
+        boolean isWanted = !walk.endsBefore(from) && walk.header().first() < to && !reader.enough();
+        return isWanted ? Optional.of(walk.run(this, false)) : Optional.empty();
     }
-
-    @Override
-    public void forget(String name) {} // the file was recycled because its batches are stored
 
     @Override
     public boolean wants(GroupHeader group) {

@@ -20,6 +20,17 @@ final class FrameWalk implements Closeable {
     private long framesEnd;
     private int framesLeft;
 
+    /// Is told the offsets between which a walk passes over damage.
+    interface Skipped {
+        Skipped UNREPORTED = (_, _, _) -> {};
+
+        void skipped(long from, long to, String what);
+    }
+
+    interface Visitor<T> {
+        void visit(T header) throws IOException;
+    }
+
     FrameWalk(GroupReader in) {
         this.in = in;
     }
@@ -75,7 +86,37 @@ final class FrameWalk implements Closeable {
         return nextGroupAt;
     }
 
+    /// Enters each further group whose header is whole.
+    ///
+    /// @return the last of these groups; null if there is none
+    @Nullable
+    GroupHeader eachGroup(long limit, Skipped damage, Visitor<GroupHeader> visitor) throws IOException {
+        GroupHeader last = null;
+        for (long at = nextGroupAt; at < limit; at = nextGroupAt) {
+            GroupHeader group = nextGroup(limit);
+            if (group == null) {
+                damage.skipped(at, passOver(at, limit), "no whole group");
+            } else {
+                visitor.visit(group);
+                last = group;
+            }
+        }
+        return last;
+    }
+
     // --- frames of the current group
+
+    /// Visits the remaining frames, up to a damaged one. A head is valid only during its visit.
+    void eachFrame(long limit, Skipped damage, Visitor<FrameHead> visitor) throws IOException {
+        while (hasFrames()) {
+            FrameHead head = nextFrame(limit);
+            if (head == null) {
+                damage.skipped(nextFrameAt, framesEnd, "no whole frame");
+            } else {
+                visitor.visit(head);
+            }
+        }
+    }
 
     boolean hasFrames() {
         return framesLeft > 0;

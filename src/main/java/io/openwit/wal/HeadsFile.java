@@ -5,7 +5,6 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /// Writes a segment without its rows. The dedup windows and the metastore still need this after the segment was
@@ -40,90 +39,27 @@ final class HeadsFile {
         }
     }
 
+    /// Copies the heads out of a segment file.
     private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, Quarantine quarantine)
             throws IOException {
+        BlockAppender groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
+        // The offset is not needed, because the groups come in order and without gaps.
+        GroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
+        HeadsWriter heads = new HeadsWriter(new GroupWriter(), target, segment.header().nonce());
+        FrameWalk.Skipped damage = (from, to, what) -> quarantine.add(
+                segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
+        long limit = segment.end() - segment.first();
         try (FrameWalk in = FrameWalk.overHeads(disk, segment.path())) {
-            return new Copying(in, out, segment, quarantine).run(out);
-        }
-    }
-
-    /// Counts the parts, and the rows that match by themselves, of a closed segment that has no heads file.
-    static SegmentHeader.Summary count(Disk disk, Segment segment) throws IOException {
-        long rows = 0;
-        long parts = 0;
-        try (FrameWalk in = FrameWalk.overHeads(disk, segment.path())) {
-            long limit = segment.end() - segment.first();
-            while (in.nextGroupAt() < limit && in.nextGroup(limit) != null) {
-                while (in.hasFrames()) {
-                    FrameHead head = in.nextFrame(limit);
-                    if (head != null) {
-                        rows += HeadsWriter.rowsMatchingAlone(head);
-                        parts += head.header().parts();
-                    }
+            GroupHeader last = in.eachGroup(limit, damage, group -> {
+                if (group.count() > 0) {
+                    heads.begin(group.first(), group.logAge());
+                    in.eachFrame(limit, damage, heads::add);
+                    WalClock.Stamp stamp = new WalClock.Stamp(group.arrival(), group.logAge());
+                    heads.end(group.kind(), group.epoch(), group.sequence(), stamp);
                 }
-            }
-        } catch (NoSuchFileException | DamagedSegmentException _) {
-            return SegmentHeader.Summary.NONE; // a follower will find the same damage and report it
-        }
-        return new SegmentHeader.Summary(segment.end(), 0, 0, 0, 0, parts, rows);
-    }
-
-    /// Copies the heads out of a segment file.
-    private static final class Copying {
-        private final FrameWalk in;
-        private final Segment segment;
-        private final Quarantine quarantine;
-        private final BlockAppender groups;
-        private final HeadsWriter heads;
-        private final long limit;
-        private int lastCrc;
-
-        private Copying(FrameWalk in, DiskFile out, Segment segment, Quarantine quarantine) {
-            this.in = in;
-            this.segment = segment;
-            this.quarantine = quarantine;
-            groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
-            // The offset is not needed, because the groups come in order and without gaps.
-            GroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
-            heads = new HeadsWriter(new GroupWriter(), target, segment.header().nonce());
-            limit = segment.end() - segment.first();
-        }
-
-        private SegmentHeader.Summary run(DiskFile out) throws IOException {
-            while (in.nextGroupAt() < limit) {
-                long at = in.nextGroupAt();
-                GroupHeader group = in.nextGroup(limit);
-                if (group == null) {
-                    damaged(at, in.passOver(at, limit), "no whole group");
-                } else {
-                    copy(group);
-                    lastCrc = group.crc();
-                }
-            }
+            });
             groups.flush();
-            return heads.finish(out, segment.end(), lastCrc);
-        }
-
-        private void copy(GroupHeader group) throws IOException {
-            if (group.count() == 0) {
-                return;
-            }
-            heads.begin(group.first(), group.logAge());
-            while (in.hasFrames()) {
-                FrameHead head = in.nextFrame(limit);
-                if (head == null) {
-                    damaged(in.nextFrameAt(), in.framesEnd(), "no whole frame");
-                } else {
-                    heads.add(head);
-                }
-            }
-            heads.end(
-                    group.kind(), group.epoch(), group.sequence(), new WalClock.Stamp(group.arrival(), group.logAge()));
-        }
-
-        private void damaged(long from, long to, String what) {
-            quarantine.add(
-                    segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
+            return heads.finish(out, segment.end(), last == null ? 0 : last.crc());
         }
     }
 }

@@ -3,11 +3,11 @@ package io.openwit.wal;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.wal.WalVerifier.Damage;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +90,7 @@ final class LostSegments {
 
     /// The lowest durable position of all followers for which segments are kept.
     private long leastPositionWithRows() throws IOException {
-        return files.positions().stream()
+        return files.positions()
                 .filter(Followers::keepsRows)
                 .mapToLong(PositionFile.Value::position)
                 .min()
@@ -99,13 +99,14 @@ final class LostSegments {
 
     /// Counts in a heads file the new rows of all batches whose first frame stands at or behind the position.
     private long rowsBehind(long position, String name, SegmentHeader header) throws IOException {
-        RowsBehind rows = new RowsBehind(position);
+        LongAdder rows = new LongAdder();
         try (DiskFile file = files.open(name)) {
-            new SegmentVerifier(name, file, header, null, new ArrayList<>()).run(rows, false);
+            new SegmentVerifier(name, file, header, null, new ArrayList<>())
+                    .run((_, head, _) -> rows.add(head.original() >= position ? head.newRows() : 0), false);
         } catch (NoSuchFileException _) {
             return 0; // all followers have passed them in the meantime
         }
-        return rows.count;
+        return rows.sum();
     }
 
     /// Describes the loss of a whole segment. The number of rows comes from its heads file, if there is one.
@@ -114,25 +115,5 @@ final class LostSegments {
         return heads == null
                 ? Damage.ofUnknownRows(name, 0, -1, what)
                 : new Damage(name, 0, heads.first(), heads.summary().rows(), true, what);
-    }
-
-    /// Counts the new rows of batches whose first frame stands at or behind the position.
-    private static final class RowsBehind implements SegmentVerifier.Visitor {
-        private final long position;
-        private long count;
-
-        private RowsBehind(long position) {
-            this.position = position;
-        }
-
-        @Override
-        public boolean wantsRows(GroupHeader group, FrameHead head) {
-            return false;
-        }
-
-        @Override
-        public void frame(GroupHeader group, FrameHead head, ByteBuffer rows) {
-            count += head.original() >= position ? head.newRows() : 0;
-        }
     }
 }

@@ -114,7 +114,7 @@ final class Recovery {
             if (header == null || header.number() != number || header.heads() != heads) {
                 LOG.log(Level.SEVERE, "segment header is damaged: file={0}", path);
                 if (!heads) {
-                    unreadable.put(number, WalFiles.bytesOf(disk, path));
+                    unreadable.put(number, disk.size(path));
                 }
                 continue;
             }
@@ -298,21 +298,10 @@ final class Recovery {
             }
             try (FrameWalk walk = FrameWalk.overHeads(disk, segment.path())) {
                 long limit = segment.end() - segment.first();
-                long lastAt = -1;
-                GroupHeader last = null;
-                while (walk.nextGroupAt() < limit) {
-                    long at = walk.nextGroupAt();
-                    GroupHeader group = walk.nextGroup(limit);
-                    if (group == null) {
-                        walk.passOver(at, limit);
-                    } else {
-                        last = group;
-                        lastAt = at;
-                    }
-                }
+                GroupHeader last = walk.eachGroup(limit, FrameWalk.Skipped.UNREPORTED, _ -> {});
                 if (last != null) {
                     lastStamp = later(last);
-                    walk.moveTo(lastAt);
+                    walk.moveTo(last.first() - segment.first());
                     keepFrames(walk, limit);
                     force(segment);
                     return;

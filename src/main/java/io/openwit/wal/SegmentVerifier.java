@@ -4,6 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.disk.DiskFile;
 import io.openwit.wal.WalVerifier.Damage;
+import io.openwit.wal.WalVerifier.SegmentReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -35,8 +36,11 @@ final class SegmentVerifier {
     /// Offset behind the last byte that can belong to a group: less than [#knownEnd] if the file was cut.
     private long readable;
 
-    private long end;
-    private long tailBytes;
+    // What the whole frames hold.
+    private long batches;
+    private long newRows;
+    private long duplicates;
+    private long copies;
 
     /// Receives the contents of the file, in order.
     interface Visitor {
@@ -45,16 +49,15 @@ final class SegmentVerifier {
             return true;
         }
 
-        /// Whether to read and check the batch's rows.
-        boolean wantsRows(GroupHeader group, FrameHead head);
+        /// Whether to read and check the batch's rows in a run that does not check everything.
+        default boolean wantsRows(GroupHeader group, FrameHead head) {
+            return false;
+        }
 
         /// Receives a batch whose checksums are right.
         ///
         /// @param rows empty if the batch has none, or if they were not wanted
         void frame(GroupHeader group, FrameHead head, ByteBuffer rows) throws IOException;
-
-        /// Called behind the frames of a whole group.
-        default void group(GroupHeader group) {}
 
         /// Whether to stop reading.
         default boolean enough() {
@@ -86,35 +89,18 @@ final class SegmentVerifier {
         return header;
     }
 
-    String name() {
-        return name;
-    }
-
-    long fileBytes() {
-        return fileBytes;
-    }
-
     /// Whether all groups of the file end at or before the position.
     boolean endsBefore(long position) {
         return knownEnd >= 0 && header.first() + knownEnd <= position;
     }
 
-    /// Position behind the last group; known after [#run].
-    long end() {
-        return end;
-    }
-
-    /// Bytes of an unfinished group behind the last whole one; known after [#run].
-    long tailBytes() {
-        return tailBytes;
-    }
-
-    /// @param everything whether to check the checksums over whole groups too
-    void run(Visitor visitor, boolean everything) throws IOException {
+    /// @param everything whether to check all rows, and the checksums over whole groups
+    SegmentReport run(Visitor visitor, boolean everything) throws IOException {
         long at = SegmentHeader.BLOCK_BYTES;
         int previousCrc = header.heads() ? 0 : header.previousCrc();
         boolean chained = true;
-        boolean any = false;
+        long groups = 0;
+        long tailBytes = 0;
         long limit = knownEnd < 0 ? fileBytes : knownEnd;
         readable = Math.min(limit, fileBytes);
         if (limit > fileBytes) {
@@ -148,14 +134,13 @@ final class SegmentVerifier {
                             "the group does not follow the one before it: a group is missing"));
                 }
                 chained = true;
-                any = true;
+                groups++;
                 previousCrc = group.crc();
-                visitor.group(group);
                 long behind = at + GroupHeader.BYTES + group.length();
                 at = header.heads() ? behind : GroupHeader.aligned(behind);
             }
         }
-        if (chained && any && at >= limit && following != null && following.previousCrc() != previousCrc) {
+        if (chained && groups > 0 && at >= limit && following != null && following.previousCrc() != previousCrc) {
             damages.add(Damage.ofUnknownRows(
                     name, at, positionOf(at), "the last group is not the one that the next segment names"));
         }
@@ -164,7 +149,10 @@ final class SegmentVerifier {
             damages.add(Damage.ofUnknownRows(
                     name, limit, -1, "the parts behind the groups do not match their checksum"));
         }
-        end = header.heads() ? header.summary().end() : header.first() + at;
+        long end = header.heads() ? header.summary().end() : header.first() + at;
+        return new SegmentReport(
+                name, header.heads(), header.number(), header.node().value(), header.epoch(), header.first(), end,
+                groups, batches, newRows, duplicates, copies, fileBytes, tailBytes);
     }
 
     private long positionOf(long offset) {
@@ -238,7 +226,7 @@ final class SegmentVerifier {
                         "no whole frame, so this and the rest of the group are lost: " + left));
                 return false;
             }
-            boolean wanted = head.rowBytes() > 0 && !header.heads() && visitor.wantsRows(group, head);
+            boolean wanted = head.rowBytes() > 0 && !header.heads() && (everything || visitor.wantsRows(group, head));
             ByteBuffer rows = wanted ? rowsOf(at, head) : NO_ROWS;
             if (rows == null) {
                 whole = false;
@@ -246,6 +234,10 @@ final class SegmentVerifier {
                         name, at, positionOf(at), head.newRows(), true,
                         "the rows of batch " + head.id(header.node()) + " do not match their checksum"));
             } else {
+                batches++;
+                newRows += head.newRows();
+                duplicates += head.duplicates();
+                copies += head.copy() ? 1 : 0;
                 visitor.frame(group, head, rows);
             }
             at += head.length();

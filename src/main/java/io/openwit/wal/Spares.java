@@ -55,7 +55,7 @@ final class Spares {
             Matcher file = FILE.matcher(name);
             if (file.matches()) {
                 Path path = config.directory().resolve(name);
-                if (ready.size() < MAX_SPARES && WalFiles.bytesOf(disk, path) == config.segmentBytes()) {
+                if (ready.size() < MAX_SPARES && disk.size(path) == config.segmentBytes()) {
                     nextNumber = Math.max(nextNumber, Long.parseLong(file.group(1)) + 1);
                     add(new Spare(path, true, config.segmentBytes()));
                     usedBytes.addAndGet(config.segmentBytes());
@@ -68,7 +68,7 @@ final class Spares {
 
     /// Counts the file of a segment that earlier starts have left.
     void adopt(Segment segment) throws IOException {
-        segment.takesRoom(WalFiles.bytesOf(disk, segment.path()));
+        segment.takesRoom(disk.size(segment.path()));
         usedBytes.addAndGet(segment.roomBytes());
     }
 
@@ -185,7 +185,7 @@ final class Spares {
     synchronized void recycle(Segment segment) throws IOException {
         madeInRow = 0;
         Path file = segment.path();
-        long bytes = disk.exists(file) ? WalFiles.bytesOf(disk, file) : 0;
+        long bytes = disk.exists(file) ? disk.size(file) : 0;
         if (ready.size() < MAX_SPARES && bytes == config.segmentBytes() && segment.number() >= firstReusable) {
             Path path = newPath();
             disk.rename(file, path);

@@ -111,7 +111,7 @@ public final class Wal implements AutoCloseable {
         Closeable lock = disk.lock(directory.resolve(LOCK))
                 .orElseThrow(() -> new IOException("data directory " + shown + " is in use by another process"));
         try {
-            return open(config, disk, clocks, random, telemetry, epochFloor, lock);
+            return new Wal(config, disk, clocks, random, telemetry, epochFloor, lock);
         } catch (IOException e) {
             lock.close();
             throw DiskError.isFull(e) ? new WalFullException("the volume of " + directory + " is full", e) : e;
@@ -121,7 +121,7 @@ public final class Wal implements AutoCloseable {
         }
     }
 
-    private static Wal open(
+    private Wal(
             WalConfig config,
             Disk disk,
             Clocks clocks,
@@ -130,9 +130,10 @@ public final class Wal implements AutoCloseable {
             LongSupplier epochFloor,
             Closeable lock)
             throws IOException {
+        this.lock = lock;
         TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
-        Segments segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry), tail);
-        Spares spares = new Spares(disk, config, telemetry);
+        segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry), tail);
+        spares = new Spares(disk, config, telemetry);
         Recovery.Found found = new Recovery(disk, config, segments.quarantine(), telemetry).run();
         for (Segment segment : found.segments().values()) {
             segments.add(segment);
@@ -140,8 +141,8 @@ public final class Wal implements AutoCloseable {
                 spares.adopt(segment);
             }
         }
-        Room room = new Room(segments, spares, new FreeSpace(disk, config.directory(), clocks));
-        WalClock clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp());
+        room = new Room(segments, spares, new FreeSpace(disk, config.directory(), clocks));
+        clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp());
         int incarnation = random.nextInt();
         // The original of a backup may have been started again, and outputs may know its epochs. No start has had an
         // epoch above the seconds since 1970.
@@ -149,18 +150,17 @@ public final class Wal implements AutoCloseable {
         long ofOriginal = disk.exists(restored) ? clocks.wallNanos() / 1_000_000_000L : 0;
         long epoch = 1 + Math.max(Math.max(found.lastEpoch(), ofOriginal), epochFloor.getAsLong());
         Wakeup keeperWakeup = new Wakeup();
-        Followers followers = new Followers(segments, room, clock, keeperWakeup, telemetry);
+        followers = new Followers(segments, room, clock, keeperWakeup, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end(), followers.farthest(found.end())));
-        SegmentWriter.Start start =
-                new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(),
+        start = new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(),
                         found.lastCrc());
-        SegmentWriter writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
+        writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
         writer.begin(clock.next(), found.doubtful());
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        Keeper keeper = new Keeper(segments, spares, followers, clock, clocks, telemetry, keeperWakeup);
+        keeper = new Keeper(segments, spares, followers, clock, clocks, telemetry, keeperWakeup);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
@@ -169,7 +169,6 @@ public final class Wal implements AutoCloseable {
                     segments.durable(),
                     found.doubtful().size()
                 });
-        return new Wal(lock, start, segments, spares, room, clock, writer, followers, keeper);
     }
 
     /// Whether the directory holds a WAL. Does not open it.
@@ -180,27 +179,6 @@ public final class Wal implements AutoCloseable {
     /// The node that has written the WAL in this directory; empty if there is no WAL with an intact header.
     public static Optional<NodeId> ownerOf(Disk disk, Path directory) throws IOException {
         return isIn(disk, directory) ? new WalFiles(disk, directory).owner() : Optional.empty();
-    }
-
-    private Wal(
-            Closeable lock,
-            SegmentWriter.Start start,
-            Segments segments,
-            Spares spares,
-            Room room,
-            WalClock clock,
-            SegmentWriter writer,
-            Followers followers,
-            Keeper keeper) {
-        this.lock = lock;
-        this.start = start;
-        this.segments = segments;
-        this.spares = spares;
-        this.room = room;
-        this.clock = clock;
-        this.writer = writer;
-        this.followers = followers;
-        this.keeper = keeper;
     }
 
     public NodeId node() {

@@ -124,21 +124,13 @@ public final class WalCut {
     /// before that group stays in the copy, whose node reports it.
     private static long endOfGroups(FrameWalk walk) throws IOException {
         long limit = walk.reader().size();
-        GroupHeader last = null;
-        long lastAt = walk.nextGroupAt();
-        long lastEnd = lastAt;
-        while (walk.nextGroupAt() < limit) {
-            long at = walk.nextGroupAt();
-            GroupHeader group = walk.nextGroup(limit);
-            if (group == null) {
-                walk.passOver(at, limit);
-            } else {
-                last = group;
-                lastAt = at;
-                lastEnd = walk.nextGroupAt();
-            }
+        GroupHeader last = walk.eachGroup(limit, FrameWalk.Skipped.UNREPORTED, _ -> {});
+        if (last == null) {
+            return SegmentHeader.BLOCK_BYTES;
         }
-        return last != null && walk.reader().payloadIsWhole(lastAt, last, limit) ? lastEnd : lastAt;
+        long at = last.first() - walk.reader().header().first();
+        long end = GroupHeader.aligned(at + GroupHeader.BYTES + last.length());
+        return walk.reader().payloadIsWhole(at, last, limit) ? end : at;
     }
 
     private Optional<Extent> wholeFile(long number) throws IOException {

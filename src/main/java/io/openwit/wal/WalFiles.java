@@ -6,15 +6,13 @@ import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Lists and opens the files of a WAL without opening the WAL itself. A running node may create, recycle and delete
@@ -34,12 +32,6 @@ final class WalFiles {
     /// Whether the directory has a file with the name of a segment or heads file. Files that cannot be read count too.
     static boolean isWal(Disk disk, Path directory) throws IOException {
         return disk.exists(directory) && disk.list(directory).stream().anyMatch(name -> NAME.matcher(name).matches());
-    }
-
-    static long bytesOf(Disk disk, Path path) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            return file.size();
-        }
     }
 
     /// The node in the first intact header; empty if there is none.
@@ -80,47 +72,44 @@ final class WalFiles {
         return names;
     }
 
-    /// The durable positions of all followers. A follower without a valid position is left out.
-    List<PositionFile.Value> positions() throws IOException {
-        List<PositionFile.Value> positions = new ArrayList<>();
-        for (String name : disk.list(directory)) {
-            if (name.endsWith(Followers.POSITION_SUFFIX)) {
-                PositionFile.peek(disk, directory.resolve(name)).ifPresent(positions::add);
+    /// What each follower has stored, by its name. Empty if a position cannot be read.
+    private Map<String, Optional<PositionFile.Value>> stored() throws IOException {
+        Map<String, Optional<PositionFile.Value>> stored = new TreeMap<>();
+        for (String file : disk.list(directory)) {
+            if (file.endsWith(Followers.POSITION_SUFFIX)) {
+                String name = file.substring(0, file.length() - Followers.POSITION_SUFFIX.length());
+                stored.put(name, PositionFile.peek(disk, directory.resolve(file)));
             }
         }
-        return positions;
+        return stored;
+    }
+
+    /// The durable positions of all followers. A follower without a valid position is left out.
+    Stream<PositionFile.Value> positions() throws IOException {
+        return stored().values().stream().flatMap(Optional::stream);
     }
 
     /// The durable positions of all followers that were not released, by name. Empty if a position cannot be read.
     Map<String, Optional<WalPosition>> followers() throws IOException {
         Map<String, Optional<WalPosition>> followers = new TreeMap<>();
-        for (String file : disk.list(directory)) {
-            if (file.endsWith(Followers.POSITION_SUFFIX)) {
-                Optional<PositionFile.Value> at = PositionFile.peek(disk, directory.resolve(file));
-                if (at.isEmpty() || !Followers.isReleased(at.get())) {
-                    String name = file.substring(0, file.length() - Followers.POSITION_SUFFIX.length());
-                    followers.put(name, at.map(value -> new WalPosition(value.position())));
-                }
+        stored().forEach((name, at) -> {
+            if (at.filter(Followers::isReleased).isEmpty()) {
+                followers.put(name, at.map(value -> new WalPosition(value.position())));
             }
-        }
+        });
         return followers;
     }
 
     /// The names of the followers that were released.
     Set<String> released() throws IOException {
-        Set<String> released = new TreeSet<>();
-        for (String file : disk.list(directory)) {
-            if (file.endsWith(Followers.POSITION_SUFFIX)) {
-                released.add(file.substring(0, file.length() - Followers.POSITION_SUFFIX.length()));
-            }
-        }
-        released.removeAll(followers().keySet());
-        return released;
+        Map<String, Optional<PositionFile.Value>> released = stored();
+        released.values().removeIf(at -> at.filter(Followers::isReleased).isEmpty());
+        return released.keySet();
     }
 
     /// The highest durable position of all followers, 0 if there is none.
     long farthestPosition() throws IOException {
-        return positions().stream().mapToLong(PositionFile.Value::position).max().orElse(0);
+        return positions().mapToLong(PositionFile.Value::position).max().orElse(0);
     }
 
     Path directory() {

@@ -131,12 +131,7 @@ public final class WalLook implements Closeable {
 
     private void visitFrames(Segment segment, FrameWalk in, GroupHeader group, long limit, Visitor visitor)
             throws IOException {
-        while (in.hasFrames()) {
-            FrameHead head = in.nextFrame(limit);
-            if (head == null) {
-                visitor.lost();
-                return;
-            }
+        in.eachFrame(limit, (_, _, _) -> visitor.lost(), head -> {
             visitor.read(head.headBytes());
             BatchId id = head.id(segment.header().node());
             TenantId tenant = head.header().tenant();
@@ -145,7 +140,7 @@ public final class WalLook implements Closeable {
                 visitor.batch(new Seen(id, tenant, head.header().signal(), group.first(), head.position(),
                         head.header().rows(), rowBytes, head.header().sourceBytes()));
             }
-        }
+        });
     }
 
     /// Empty if the rows are recycled, damaged, or larger than [#MAX_ROW_BYTES].

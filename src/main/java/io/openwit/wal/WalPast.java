@@ -1,11 +1,15 @@
 package io.openwit.wal;
 
+import static io.openwit.wal.FrameWalk.Skipped.UNREPORTED;
+
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 
 /// Replays the WAL at a start of the node, to rebuild state that depends on earlier batches, like the dedup windows.
 /// Owned by one thread.
@@ -95,13 +99,19 @@ public final class WalPast {
         if (segment == null) {
             return;
         }
-        long from = position.bytes();
+        AtomicLong next = new AtomicLong(position.bytes());
+        BiConsumer<GroupHeader, FrameHead> list = (group, head) -> {
+            if (!head.copy() && head.position() >= next.get()) {
+                next.set(head.position() + head.logLength());
+                listener.batch(head.position(), next.get(), head.newRows(), group.arrival());
+            }
+        };
         if (!segment.hasHeads()) {
-            from = list(segment, segment.path(), from, listener);
+            eachFrame(segment, segment.path(), list);
         }
         // Asked again, because the keeper may have written the heads file and recycled the segment file meanwhile.
         if (segment.hasHeads()) {
-            list(segment, segment.headsPath(), from, listener);
+            eachFrame(segment, segment.headsPath(), list);
         }
     }
 
@@ -111,30 +121,29 @@ public final class WalPast {
                 .findFirst();
     }
 
-    /// @return the position behind the last batch that was listed, or `from`
-    private long list(Segment segment, Path path, long from, Wal.BatchSizes listener) throws IOException {
-        long next = from;
+    /// Visits the frames that can be read in one of the segment's two files.
+    private void eachFrame(Segment segment, Path path, BiConsumer<GroupHeader, FrameHead> visitor) throws IOException {
         try (FrameWalk in = FrameWalk.overHeads(disk, path)) {
             SegmentHeader header = in.reader().header();
             long limit = header.heads() ? header.summary().fileBytes() : segment.end() - segment.first();
-            while (header.nonce() == segment.header().nonce() && in.nextGroupAt() < limit) {
-                GroupHeader group = in.nextGroup(limit);
-                if (group == null) {
-                    in.passOver(in.nextGroupAt(), limit);
-                }
-                while (group != null && in.hasFrames()) {
-                    FrameHead head = in.nextFrame(limit);
-                    if (head != null && !head.copy() && head.position() >= next) {
-                        next = head.position() + head.logLength();
-                        int rows = head.header().rows() - head.duplicates();
-                        listener.batch(head.position(), next, rows, group.arrival());
-                    }
-                }
+            if (header.nonce() == segment.header().nonce()) {
+                in.eachGroup(limit, UNREPORTED,
+                        group -> in.eachFrame(limit, UNREPORTED, head -> visitor.accept(group, head)));
             }
         } catch (NoSuchFileException | DamagedSegmentException _) {
             // The keeper has removed the file, or the followers will report it.
         }
-        return next;
+    }
+
+    /// Counts the parts, and the rows that match by themselves, of a closed segment that has no heads file.
+    private SegmentHeader.Summary count(Segment segment) throws IOException {
+        AtomicLong rows = new AtomicLong();
+        AtomicLong parts = new AtomicLong();
+        eachFrame(segment, segment.path(), (_, head) -> {
+            rows.addAndGet(HeadsWriter.rowsMatchingAlone(head));
+            parts.addAndGet(head.header().parts());
+        });
+        return new SegmentHeader.Summary(segment.end(), 0, 0, 0, 0, parts.get(), rows.get());
     }
 
     /// Finds the youngest segments that together hold at least `rows` new rows that match by themselves. A dedup window
@@ -145,7 +154,7 @@ public final class WalPast {
         long held = 0;
         for (Segment segment : segments.youngestFirst()) {
             if (segment.closed() && !segment.hasHeads()) {
-                segment.counted(HeadsFile.count(disk, segment));
+                segment.counted(count(segment));
             }
             held += segment.summary().rowsMatchingAlone();
             if (held >= rows) {

@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,10 +127,8 @@ public final class WalVerifier {
 
     /// What to do with each file.
     interface Visit {
-        void read(SegmentVerifier walk) throws IOException;
-
-        /// Called if a running node has recycled the file while it was read.
-        void forget(String name);
+        /// @return empty if the file was passed over
+        Optional<SegmentReport> read(SegmentVerifier walk) throws IOException;
     }
 
     /// @param directory the data directory of a node, or the directory `wal` in it
@@ -240,10 +239,10 @@ public final class WalVerifier {
         lost.findBeforeFirst(from.bytes(), reader::damaged);
         BatchWalk walk = new BatchWalk(from.bytes(), Long.MAX_VALUE, reader);
         TreeMap<Long, String> segments = segmentsFrom(from.bytes());
-        visitSegments(segments, files.heads(), reader::damaged, walk);
+        List<SegmentReport> read = visitSegments(segments, files.heads(), reader::damaged, walk);
         if (!reader.enough()) {
             long last = segments.isEmpty() ? 0 : segments.lastKey();
-            findMissingEnd(files.farthestPosition(), walk.end(), last, reader::damaged);
+            findMissingEnd(files.farthestPosition(), read.isEmpty() ? 0 : read.getLast().end(), last, reader::damaged);
         }
     }
 
@@ -269,39 +268,45 @@ public final class WalVerifier {
     }
 
     private Report report(boolean everything) throws IOException {
-        Reporting reporting = new Reporting(everything);
+        Visit reporting = walk -> Optional.of(walk.run((_, _, _) -> {}, everything));
+        List<SegmentReport> reports = new ArrayList<>();
         List<Damage> damages = new ArrayList<>();
         // Read the positions before the files: the followers of a running node advance in the meantime.
         long farthest = files.farthestPosition();
         TreeMap<Long, String> heads = files.heads();
         for (Map.Entry<Long, String> at : heads.entrySet()) {
-            visit(at.getKey(), at.getValue(), null, heads, damages::add, reporting);
+            visit(at.getKey(), at.getValue(), null, heads, damages::add, reporting).ifPresent(reports::add);
         }
         lost.findBeforeFirst(damages::add);
-        visitSegments(files.segments(), heads, damages::add, reporting);
-        long end = reporting.reports.values().stream().mapToLong(SegmentReport::end).max().orElse(0);
-        findMissingEnd(farthest, end, reporting.lastNumber(), damages::add);
-        return new Report(List.copyOf(reporting.reports.values()), List.copyOf(damages));
+        reports.addAll(visitSegments(files.segments(), heads, damages::add, reporting));
+        reports.sort(Comparator.comparing(SegmentReport::file));
+        long last = reports.stream().mapToLong(SegmentReport::number).max().orElse(0);
+        long end = reports.stream().mapToLong(SegmentReport::end).max().orElse(0);
+        findMissingEnd(farthest, end, last, damages::add);
+        return new Report(List.copyOf(reports), List.copyOf(damages));
     }
 
     // --- files
 
-    private void visitSegments(
+    private List<SegmentReport> visitSegments(
             TreeMap<Long, String> segments, TreeMap<Long, String> heads, Consumer<Damage> damages, Visit visit)
             throws IOException {
+        List<SegmentReport> reports = new ArrayList<>();
         for (Map.Entry<Long, String> at : segments.entrySet()) {
             Map.Entry<Long, String> next = segments.higherEntry(at.getKey());
             SegmentHeader following = next == null ? null : files.headerOf(next.getValue());
-            visit(at.getKey(), at.getValue(), following, heads, damages, visit);
+            visit(at.getKey(), at.getValue(), following, heads, damages, visit).ifPresent(reports::add);
             // A segment with a damaged header is never recycled, so segments may be missing behind it because they were
             // recycled.
             if (next != null && next.getKey() != at.getKey() + 1 && files.headerOf(at.getValue()) != null) {
                 lost.findBetween(at.getKey(), next.getKey(), heads, damages);
             }
         }
+        return reports;
     }
 
-    private void visit(
+    /// @return empty if the file was not read, or if a running node has recycled it meanwhile
+    private Optional<SegmentReport> visit(
             long number,
             String name,
             @Nullable SegmentHeader following,
@@ -311,6 +316,7 @@ public final class WalVerifier {
             throws IOException {
         List<Damage> found = new ArrayList<>();
         SegmentHeader read = null;
+        Optional<SegmentReport> report = Optional.empty();
         try (DiskFile file = files.open(name)) {
             SegmentHeader header = SegmentHeader.read(file, name);
             if (header == null || header.number() != number) {
@@ -318,16 +324,16 @@ public final class WalVerifier {
                         "the header of the segment is damaged, and so nothing in the file can be read"));
             } else {
                 read = header;
-                visit.read(new SegmentVerifier(name, file, header, following, found));
+                report = visit.read(new SegmentVerifier(name, file, header, following, found));
             }
         } catch (NoSuchFileException _) {
-            return; // recycled after the directory was listed
+            return Optional.empty(); // recycled after the directory was listed
         }
         if (!found.isEmpty() && recycledSince(name, read)) {
-            visit.forget(name);
-        } else {
-            found.forEach(damages);
+            return Optional.empty();
         }
+        found.forEach(damages);
+        return report;
     }
 
     /// Whether a running node has recycled the file while it was read.
@@ -335,8 +341,6 @@ public final class WalVerifier {
         SegmentHeader now = files.headerOf(name);
         return !files.has(name) || read != null && now != null && now.nonce() != read.nonce();
     }
-
-    // --- visits
 
     /// Finds the first batch with new rows, and reads no rows.
     private static final class FirstBatch implements BatchReader {
@@ -375,72 +379,6 @@ public final class WalVerifier {
             if (position.isEmpty() && damage.position() >= from.bytes()) {
                 position = Optional.of(new WalPosition(damage.position()));
             }
-        }
-    }
-
-    /// Makes a report of each file.
-    private static final class Reporting implements Visit {
-        private final boolean everything;
-        private final TreeMap<String, SegmentReport> reports = new TreeMap<>();
-
-        private Reporting(boolean everything) {
-            this.everything = everything;
-        }
-
-        private long lastNumber() {
-            return reports.values().stream().mapToLong(SegmentReport::number).max().orElse(0);
-        }
-
-        @Override
-        public void read(SegmentVerifier walk) throws IOException {
-            reports.put(walk.name(), new Counting(everything).of(walk));
-        }
-
-        @Override
-        public void forget(String name) {
-            reports.remove(name);
-        }
-    }
-
-    /// Counts the contents of one file.
-    private static final class Counting implements SegmentVerifier.Visitor {
-        private final boolean everything;
-        private long groups;
-        private long batches;
-        private long rows;
-        private long duplicates;
-        private long copies;
-
-        private Counting(boolean everything) {
-            this.everything = everything;
-        }
-
-        private SegmentReport of(SegmentVerifier walk) throws IOException {
-            walk.run(this, everything);
-            SegmentHeader header = walk.header();
-            return new SegmentReport(
-                    walk.name(), header.heads(), header.number(), header.node().value(), header.epoch(), header.first(),
-                    walk.end(), groups, batches, rows, duplicates, copies, walk.fileBytes(), walk.tailBytes());
-        }
-
-        @Override
-        public boolean wantsRows(GroupHeader group, FrameHead head) {
-            return everything;
-        }
-
-        @Override
-        public void frame(GroupHeader group, FrameHead head, ByteBuffer frameRows) {
-            batches++;
-            rows += head.newRows();
-            duplicates += head.duplicates();
-            if (head.copy()) {
-                copies++;
-            }
-        }
-
-        @Override
-        public void group(GroupHeader group) {
-            groups++;
         }
     }
 }

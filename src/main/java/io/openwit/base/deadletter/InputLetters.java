@@ -119,9 +119,7 @@ public final class InputLetters implements PacedScrub.Check {
                 long number = Long.parseLong(matcher.group(1));
                 there.add(number);
                 if (!files.containsKey(number)) {
-                    try (DiskFile file = disk.openForReading(path(number))) {
-                        files.put(number, file.size());
-                    }
+                    files.put(number, disk.size(path(number)));
                 }
             }
         }
@@ -224,10 +222,7 @@ public final class InputLetters implements PacedScrub.Check {
     ///
     /// @return whether the length is unchanged
     private boolean checkLength(long number) throws IOException {
-        long size;
-        try (DiskFile file = disk.openForReading(path(number))) {
-            size = file.size();
-        }
+        long size = disk.size(path(number));
         long known = files.getOrDefault(number, size);
         if (size == known) {
             return true;

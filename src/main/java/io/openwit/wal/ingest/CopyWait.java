@@ -15,7 +15,7 @@ public final class CopyWait {
     /// New batches are throttled while a forced one has been without a copy for this long.
     static final long THROTTLE_NANOS = 2_000_000_000L;
 
-    /// After this time a batch is *Unavailable*. [QueueWatch] looks ten times a second.
+    /// After this time a batch is *Unavailable*. `wal-watch` looks ten times a second.
     static final long MAX_WAIT_NANOS = 5_000_000_000L;
 
     /// New batches are throttled while this many wait. Their senders limit their bytes.

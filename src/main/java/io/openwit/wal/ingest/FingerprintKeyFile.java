@@ -2,6 +2,7 @@ package io.openwit.wal.ingest;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FingerprintKey;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Stores the secret key of the fingerprints in `wal/dedup.key`. Little-endian, 32 bytes:
@@ -81,8 +81,6 @@ final class FingerprintKeyFile {
     }
 
     private static int crcOf(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.slice(KEY_AT, BYTES - KEY_AT));
-        return (int) crc.getValue();
+        return Crc32cMath.of(bytes.slice(KEY_AT, BYTES - KEY_AT));
     }
 }

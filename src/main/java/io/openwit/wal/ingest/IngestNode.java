@@ -47,7 +47,6 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     private final TenantBacklog backlog;
     private final ThrottleWatch throttles;
     private final WriteLoop writeLoop;
-    private final QueueWatch queueWatch;
     private final FingerprintKey fingerprintKey;
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
@@ -152,7 +151,6 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         backlog = new TenantBacklog(wal, config.maxBytes(), clocks);
         throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
         writeLoop = new WriteLoop(wal, judge, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
-        queueWatch = new QueueWatch(queue, copy, throttles);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
@@ -373,7 +371,14 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     /// For the thread `wal-watch`. It uses no disk, so that it can throttle waiting batches while a disk blocks the
     /// writer.
     public Stepper queueWatch() {
-        return queueWatch;
+        return () -> {
+            if (queue.expire()) {
+                throttles.writerIsSlow();
+            }
+            copy.expire();
+            throttles.look();
+            return false;
+        };
     }
 
     /// For the thread `wal-keeper`. Start it after all followers are open.

@@ -19,7 +19,7 @@ final class WriteQueue {
     /// The most batches that wait in [#arrived], and again in [#waiting]. [IngestNode] limits their bytes.
     static final int MAX_QUEUED = 8192;
 
-    /// After this time a waiting batch is throttled. [QueueWatch] looks once a second, so it can take a second longer.
+    /// After this time a waiting batch is throttled. `wal-watch` looks once a second, so it can take a second longer.
     static final long MAX_WAIT_NANOS = 10_000_000_000L;
 
     private static final Duration RETRY_AFTER_PAUSE = Duration.ofSeconds(1);
