@@ -9,14 +9,12 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -41,7 +39,7 @@ public final class Followers implements Iterable<Follower> {
     private final Disk disk;
     private final Path directory;
     private final Telemetry telemetry;
-    private final List<Follower> open = new CopyOnWriteArrayList<>();
+    private final List<Follower> open;
 
     /// A part of the WAL that a follower will not receive.
     ///
@@ -56,6 +54,7 @@ public final class Followers implements Iterable<Follower> {
         this.clock = clock;
         this.keeperWakeup = keeperWakeup;
         this.telemetry = telemetry;
+        open = segments.followers();
         disk = segments.disk();
         directory = segments.config().directory();
     }
@@ -264,16 +263,5 @@ public final class Followers implements Iterable<Follower> {
     public void forget(String name) throws IOException {
         disk.delete(path(name));
         disk.syncDirectory(directory);
-    }
-
-    /// The names of the followers that keep the segments before a position.
-    List<String> needingRowsBefore(long position) {
-        List<String> names = new ArrayList<>();
-        for (Follower follower : this) {
-            if (follower.needsRows() && follower.passed() < position) {
-                names.add(follower.name());
-            }
-        }
-        return names;
     }
 }

@@ -25,16 +25,12 @@ final class Keeper implements Stepper {
     private final Disk disk;
     private final Segments segments;
     private final Spares spares;
-    private final Followers followers;
+    private final Room room;
     private final WalClock walClock;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup;
     private long nextCheckNanos;
-    private long lastPassed = -1;
-
-    /// Bytes of the WAL that the slowest follower with rows passes in a second, as a moving average.
-    private volatile double passedPerSecond;
 
     /// After a failure the keeper does no jobs before this time.
     private long pausedUntilNanos;
@@ -43,7 +39,7 @@ final class Keeper implements Stepper {
     Keeper(
             Segments segments,
             Spares spares,
-            Followers followers,
+            Room room,
             WalClock walClock,
             Clocks clocks,
             Telemetry telemetry,
@@ -52,7 +48,7 @@ final class Keeper implements Stepper {
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
-        this.followers = followers;
+        this.room = room;
         this.walClock = walClock;
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -99,11 +95,7 @@ final class Keeper implements Stepper {
     // --- once a second
 
     private void updateGauges() {
-        long passed = rowsPassed();
-        if (lastPassed >= 0) {
-            passedPerSecond = passedPerSecond * 0.7 + Math.max(0, passed - lastPassed) * 0.3;
-        }
-        lastPassed = passed;
+        room.measurePace();
         long usable = disk.usableBytes(config.directory());
         telemetry.metrics().diskReserveBytes.labelValues("usable").set(usable);
         telemetry.metrics().diskReserveBytes.labelValues("reserved").set(config.reserveBytes());
@@ -149,7 +141,7 @@ final class Keeper implements Stepper {
 
     /// Recycles the oldest segment file if all followers with rows have passed it.
     private boolean recycle() throws IOException {
-        long rowsPassed = rowsPassed();
+        long rowsPassed = room.rowsPassed();
         for (Segment segment : segments.oldestFirst()) {
             if (!segment.closed() || segment.end() > rowsPassed) {
                 return false;
@@ -205,7 +197,7 @@ final class Keeper implements Stepper {
         // nothing but padding, end marks and copies lies between the two.
         long headsPassed = Long.MAX_VALUE;
         long rowsDone = Long.MAX_VALUE;
-        for (Follower follower : followers) {
+        for (Follower follower : segments.followers()) {
             long done = follower.durable().bytes();
             headsPassed = Math.min(headsPassed, done);
             rowsDone = Math.min(rowsDone, follower.needsRows() ? done : Long.MAX_VALUE);
@@ -244,36 +236,5 @@ final class Keeper implements Stepper {
         }
         long usable = disk.usableBytes(config.directory());
         return bytes > config.maxBytes() || usable - config.segmentBytes() < config.reserveBytes();
-    }
-
-    /// The position that all followers with rows have durably passed; 0 if there is no such follower. Thread-safe.
-    long rowsPassed() {
-        long passed = Long.MAX_VALUE;
-        boolean any = false;
-        for (Follower follower : followers) {
-            if (follower.needsRows()) {
-                any = true;
-                passed = Math.min(passed, follower.passed());
-            }
-        }
-        return any ? passed : 0;
-    }
-
-    /// As [#rowsPassed], but a follower that gives way counts as having passed everything. Thread-safe.
-    long rowsHeldFrom() {
-        long passed = Long.MAX_VALUE;
-        for (Follower follower : followers) {
-            if (follower.needsRows()) {
-                passed = Math.min(passed, follower.holdsRows() ? follower.passed() : segments.durable());
-            }
-        }
-        return passed == Long.MAX_VALUE ? 0 : passed;
-    }
-
-    /// Estimates when the next segment will be recycled, from the pace of the last seconds: 1 to 30 seconds.
-    /// Thread-safe.
-    long nanosUntilRoom() {
-        double seconds = config.segmentBytes() / Math.max(1.0, passedPerSecond);
-        return (long) (Math.clamp(seconds, 1.0, 30.0) * SECOND_NANOS);
     }
 }

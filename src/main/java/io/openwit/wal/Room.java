@@ -1,11 +1,15 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.FreeSpace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Tells whether the WAL has room for more: in the open segment, within `processing.wal.max_bytes`, and on the volume.
 /// Thread-safe.
-final class Room {
+public final class Room {
     /// The volume counts as unused while it has room for this many segments besides its reserve.
     private static final int AMPLE_SEGMENTS = 4;
 
@@ -15,6 +19,11 @@ final class Room {
 
     /// Bytes that groups can still take in the open segment.
     private volatile long openBytes;
+
+    /// Bytes of the WAL that the slowest follower with rows passes in a second, as a moving average.
+    private volatile double passedPerSecond;
+
+    private long lastPassed = -1;
 
     Room(Segments segments, Spares spares, FreeSpace freeSpace) {
         this.segments = segments;
@@ -33,8 +42,7 @@ final class Room {
     /// Whether a group with `bytes` of frames fits into the open segment, or another segment can be had.
     ///
     /// @return the reason in words, or null if there is room
-    @Nullable
-    String whyNone(long bytes) {
+    public @Nullable String whyNone(long bytes) {
         long usable = freeSpace.bytes();
         if (usable < segments.config().reserveBytes()) {
             return "the volume of the WAL has " + usable + " bytes left, less than processing.wal.reserve_bytes";
@@ -46,12 +54,13 @@ final class Room {
     }
 
     /// Bytes that groups can still take: in the open segment, in spares, and in segments that may be made.
-    long freeBytes() {
+    public long freeBytes() {
         WalConfig config = segments.config();
         return openBytes + spares.count() * config.segmentBytes() + bytesForNewFiles();
     }
 
-    long capacityBytes() {
+    /// The size that the WAL can reach: `processing.wal.max_bytes`, or less if its volume has no room for that.
+    public long capacityBytes() {
         return Math.min(segments.config().maxBytes(), spares.usedBytes() + bytesForNewFiles());
     }
 
@@ -61,15 +70,13 @@ final class Room {
     }
 
     /// How near the WAL is to refusing all batches, 0 to 1: by its backlog, or by other files that fill its volume.
-    ///
-    /// @param backlogBytes bytes whose rows a follower still needs
-    /// @param yieldedBytes bytes that followers give up when the room is needed
-    double usedShare(long backlogBytes, long yieldedBytes) {
+    public double usedShare() {
+        long backlogBytes = Math.max(0, segments.durable() - rowsHeldFrom());
         WalConfig config = segments.config();
         long segment = config.segmentBytes();
         // Room for less than a whole segment is of no use.
         long free = openBytes + (spares.count() + bytesForNewFiles() / segment) * segment;
-        free += whyNone(0) == null ? yieldedBytes : 0;
+        free += whyNone(0) == null ? yieldedBytes() : 0;
         // Without a backlog the WAL can still be full, if its segments cannot be recycled.
         double ofWal = 1 - (double) free / Math.max(backlogBytes + free, segment);
         double ofVolume = 1 - (double) (freeSpace.bytes() - config.reserveBytes()) / (AMPLE_SEGMENTS * segment);
@@ -111,5 +118,76 @@ final class Room {
             }
         }
         return freed;
+    }
+
+    // --- what the followers hold
+
+    /// Bytes that only followers with `on_lag: gap` still need. They give these up when the WAL needs the room.
+    public long yieldedBytes() {
+        return Math.max(0, neededBytes() - (segments.durable() - rowsHeldFrom()));
+    }
+
+    /// The followers whose backlog takes at least half of all that is needed, in words; empty without such a backlog.
+    public Optional<String> holders() {
+        long needed = neededBytes();
+        List<String> names = needingRowsBefore(segments.durable() - needed / 2);
+        return Optional.of(String.join(" and ", names))
+                .filter(all -> !all.isEmpty() && needed >= segments.config().segmentBytes() / 2);
+    }
+
+    /// Bytes whose rows a follower still needs, and that therefore cannot be recycled.
+    public long neededBytes() {
+        return Math.max(0, segments.durable() - Math.max(rowsPassed(), segments.oldest(true)));
+    }
+
+    /// The position that all followers with rows have durably passed; 0 if there is no such follower.
+    public long rowsPassed() {
+        long passed = Long.MAX_VALUE;
+        boolean any = false;
+        for (Follower follower : segments.followers()) {
+            if (follower.needsRows()) {
+                any = true;
+                passed = Math.min(passed, follower.passed());
+            }
+        }
+        return any ? passed : 0;
+    }
+
+    /// As [#rowsPassed], but a follower that gives way counts as having passed everything.
+    public long rowsHeldFrom() {
+        long passed = Long.MAX_VALUE;
+        for (Follower follower : segments.followers()) {
+            if (follower.needsRows()) {
+                passed = Math.min(passed, follower.holdsRows() ? follower.passed() : segments.durable());
+            }
+        }
+        return passed == Long.MAX_VALUE ? 0 : passed;
+    }
+
+    /// The names of the followers that keep the segments before a position.
+    List<String> needingRowsBefore(long position) {
+        List<String> names = new ArrayList<>();
+        for (Follower follower : segments.followers()) {
+            if (follower.needsRows() && follower.passed() < position) {
+                names.add(follower.name());
+            }
+        }
+        return names;
+    }
+
+    /// Called by the keeper once a second.
+    void measurePace() {
+        long passed = rowsPassed();
+        if (lastPassed >= 0) {
+            passedPerSecond = passedPerSecond * 0.7 + Math.max(0, passed - lastPassed) * 0.3;
+        }
+        lastPassed = passed;
+    }
+
+    /// How long a client should wait after [#whyNone]: until the next segment is recycled at the pace of the last
+    /// seconds, 1 to 30 seconds.
+    public Duration retryAfter() {
+        double seconds = segments.config().segmentBytes() / Math.max(1.0, passedPerSecond);
+        return Duration.ofNanos((long) (Math.clamp(seconds, 1.0, 30.0) * 1e9));
     }
 }

@@ -4,8 +4,10 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.Invariant;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /// The segments of an open WAL, and how far they are durable. The writer, the followers and the keeper share this
 /// object. Thread-safe.
@@ -15,6 +17,7 @@ final class Segments {
     private final Quarantine quarantine;
     private final TailCache tail;
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
+    private final List<Follower> followers = new CopyOnWriteArrayList<>();
     private volatile long durable;
 
     /// Heads files before this position were deleted on purpose.
@@ -47,6 +50,11 @@ final class Segments {
 
     Quarantine quarantine() {
         return quarantine;
+    }
+
+    /// The open followers. Only [Followers] adds to them.
+    List<Follower> followers() {
+        return followers;
     }
 
     TailCache tail() {

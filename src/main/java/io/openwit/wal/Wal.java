@@ -18,7 +18,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +26,6 @@ import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /// The short-term WAL of a node: the accepted batches in order, in segment files that are recycled when all followers
 /// have passed them.
@@ -160,7 +158,7 @@ public final class Wal implements AutoCloseable {
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        keeper = new Keeper(segments, spares, followers, clock, clocks, telemetry, keeperWakeup);
+        keeper = new Keeper(segments, spares, room, clock, clocks, telemetry, keeperWakeup);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
@@ -235,65 +233,13 @@ public final class Wal implements AutoCloseable {
 
     // --- room
 
-    /// Whether the group fits into the open segment, or another segment can be had. Asked before a batch is admitted.
-    ///
-    /// @param bytes of the group's frames
-    /// @return the reason in words, or null if there is room
-    public @Nullable String whyNoRoom(long bytes) {
-        return room.whyNone(bytes);
-    }
-
-    /// Bytes that groups can still take.
-    public long freeBytes() {
-        return room.freeBytes();
-    }
-
-    /// The size that the WAL can reach: [#maxBytes], or less if its volume has no room for that.
-    public long capacityBytes() {
-        return room.capacityBytes();
-    }
-
-    /// How near the WAL is to refusing all batches: 0 without a backlog on a roomy volume, 1 without any room.
-    public double usedShare() {
-        return room.usedShare(Math.max(0, durable().bytes() - keeper.rowsHeldFrom()), yieldedBytes());
-    }
-
-    /// Bytes that only followers with `on_lag: gap` still need. They give these up when the WAL needs the room.
-    public long yieldedBytes() {
-        return Math.max(0, neededBytes() - (segments.durable() - keeper.rowsHeldFrom()));
-    }
-
-    /// The followers whose backlog takes at least half of all that is needed, in words; empty without such a backlog.
-    public Optional<String> holders() {
-        long needed = neededBytes();
-        List<String> names = followers.needingRowsBefore(segments.durable() - needed / 2);
-        return Optional.of(String.join(" and ", names))
-                .filter(all -> !all.isEmpty() && needed >= segments.config().segmentBytes() / 2);
-    }
-
-    /// Bytes whose rows a follower still needs, and that therefore cannot be recycled.
-    public long neededBytes() {
-        return Math.max(0, segments.durable() - Math.max(keeper.rowsPassed(), segments.oldest(true)));
+    public Room room() {
+        return room;
     }
 
     /// The value of `processing.wal.max_bytes`.
     public long maxBytes() {
         return segments.config().maxBytes();
-    }
-
-    /// Position before which no follower needs rows.
-    public WalPosition passed() {
-        return new WalPosition(keeper.rowsPassed());
-    }
-
-    /// Position before which no follower needs rows, except those that give way.
-    public WalPosition heldFrom() {
-        return new WalPosition(keeper.rowsHeldFrom());
-    }
-
-    /// How long a client should wait after [#whyNoRoom], estimated from the pace of the slowest follower.
-    public Duration retryAfterNoRoom() {
-        return Duration.ofNanos(keeper.nanosUntilRoom());
     }
 
     /// The longest frame that a batch can need. It needs that much if some of its rows are duplicates.
@@ -398,7 +344,7 @@ public final class Wal implements AutoCloseable {
     public Optional<String> whyRowsBefore(long number) throws IOException {
         for (Segment segment : segments.youngestFirst()) {
             if (segment.number() < number && segments.disk().exists(segment.path())) {
-                List<String> behind = followers.needingRowsBefore(segment.end());
+                List<String> behind = room.needingRowsBefore(segment.end());
                 return Optional.of("the segments up to " + segment.path().getFileName() + (behind.isEmpty()
                         ? " are being deleted"
                         : " have rows that wait for " + String.join(", ", behind)));

@@ -23,6 +23,7 @@ import io.openwit.wal.FaultDisk;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import io.openwit.wal.TestBatches.Part;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
@@ -247,10 +248,11 @@ class MovedResourcesTest {
         BatchHeader lastAsked;
 
         Node(String name) {
+            WalConfig ofWal = new WalConfig(
+                    dir.resolve(name).resolve("wal"), new NodeId(name), 256 << 10, 2 << 20, 0, true,
+                    Duration.ofHours(1), IngestConfig.MAX_TAIL_BYTES);
             IngestConfig config = new IngestConfig(
-                    dir.resolve(name), new NodeId(name), 256 << 10, 2 << 20, 0, true, true, Map.of(),
-                    Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20,
-                    IngestConfig.MAX_TAIL_BYTES);
+                    ofWal, true, Map.of(), Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20);
             try {
                 stepped = SteppedNode.open(config, new FaultDisk(), clocks, new Random(1), telemetry, () -> {});
             } catch (IOException e) {

@@ -25,6 +25,7 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wal.ManualClocks;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.SteppedNode;
 import io.openwit.wire.columnar.MessageSizes;
@@ -334,21 +335,11 @@ class ChangedRoutesTest {
         at = new GatewayFixture(limits);
         long segmentBytes = Math.max(1 << 20, 2L * batchBytes);
         for (int i = 0; i < NODES; i++) {
+            WalConfig ofWal = new WalConfig(
+                    Files.createDirectory(dir.resolve("n" + i)).resolve("wal"), new NodeId("n" + i), segmentBytes,
+                    16 * segmentBytes, 0, false, Duration.ofHours(1), IngestConfig.MAX_TAIL_BYTES);
             IngestConfig config = new IngestConfig(
-                    Files.createDirectory(dir.resolve("n" + i)),
-                    new NodeId("n" + i),
-                    segmentBytes,
-                    16 * segmentBytes,
-                    0,
-                    false,
-                    true,
-                    Map.of(),
-                    Duration.ofMinutes(5),
-                    100_000,
-                    Duration.ofHours(1),
-                    100_000,
-                    16 << 20,
-                    IngestConfig.MAX_TAIL_BYTES);
+                    ofWal, true, Map.of(), Duration.ofMinutes(5), 100_000, Duration.ofHours(1), 100_000, 16 << 20);
             nodes.add(SteppedNode.open(
                     config, new FaultDisk(), new ManualClocks(), new Random(i), at.telemetry, () -> {}));
         }

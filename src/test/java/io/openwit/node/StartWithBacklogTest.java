@@ -18,6 +18,7 @@ import io.openwit.cli.bench.Producers;
 import io.openwit.cli.bench.WalNode;
 import io.openwit.cli.bench.WalNode.Behind;
 import io.openwit.guards.Effort;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
 import java.io.IOException;
@@ -93,9 +94,11 @@ class StartWithBacklogTest {
     }
 
     private IngestNode openWithSmallSegments(MeteredDisk disk) throws IOException {
-        IngestConfig config = new IngestConfig(dir, new NodeId("n1"), SMALL_SEGMENT_BYTES, 4 * SMALL_BACKLOG_BYTES, 0,
-                true, true, Map.of(), Duration.ofHours(1), 1 << 19, Duration.ofHours(1), 1 << 10, SMALL_SEGMENT_BYTES,
-                IngestConfig.MAX_TAIL_BYTES);
+        WalConfig ofWal = new WalConfig(
+                dir.resolve("wal"), new NodeId("n1"), SMALL_SEGMENT_BYTES, 4 * SMALL_BACKLOG_BYTES, 0, true,
+                Duration.ofHours(1), IngestConfig.MAX_TAIL_BYTES);
+        IngestConfig config = new IngestConfig(
+                ofWal, true, Map.of(), Duration.ofHours(1), 1 << 19, Duration.ofHours(1), 1 << 10, SMALL_SEGMENT_BYTES);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         return IngestNode.open(config, disk, clocks, new SplittableRandom(1), telemetry, () -> 0, () -> {});
     }

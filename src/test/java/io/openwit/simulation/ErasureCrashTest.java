@@ -237,7 +237,7 @@ class ErasureCrashTest {
             erasures = new Erasures(disk, Setup.DATA.resolve("erasures"), clocks, telemetry);
             storage.lander.obey(erasures);
             Random random = new Random(disk.operations() + clocks.monotonicNanos());
-            wal = IngestNode.openWal(Setup.config(64), disk, clocks, random, telemetry, () -> 0);
+            wal = Wal.open(Setup.config(64).wal(), disk, clocks, random, telemetry, () -> 0);
             wal.obey(erasures);
             ingest = new SteppedNode(
                     IngestNode.over(wal, Setup.config(64), disk, clocks, random, telemetry, () -> {}), clocks);
@@ -288,7 +288,7 @@ class ErasureCrashTest {
         /// Finishes the erasure, and lets the archive force all batches.
         void finish() {
             stepUntil(() -> erasures.find(ACME).orElseThrow().done().size() == Place.values().length
-                    && wal.passed().equals(wal.durable()));
+                    && wal.room().rowsPassed() == wal.durable().bytes());
             step();
         }
     }

@@ -91,7 +91,7 @@ class MutantsTest {
         mustBeSeen("no directory sync", 1, onDisk(Lie.NO_DIRECTORY_SYNC));
         mustBeSeen(
                 "early delete", 1,
-                inClass("wal.Keeper", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
+                inClass("wal.Room", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
         mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no copy of the last group", 51,
                 inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));

@@ -1,6 +1,7 @@
 package io.openwit.simulation;
 
 import io.openwit.base.model.NodeId;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,20 +29,10 @@ final class Setup {
 
     /// @param tailChunks a chunk of the tail is as large as a segment
     static IngestConfig config(int maxSegments, int tailChunks) {
+        WalConfig ofWal = new WalConfig(
+                DATA.resolve("wal"), NODE, SEGMENT_BYTES, (long) maxSegments * SEGMENT_BYTES, RESERVE_BYTES, true,
+                PART_WINDOW, (long) tailChunks * SEGMENT_BYTES);
         return new IngestConfig(
-                DATA,
-                NODE,
-                SEGMENT_BYTES,
-                (long) maxSegments * SEGMENT_BYTES,
-                RESERVE_BYTES,
-                true,
-                true,
-                Map.of(),
-                ROW_WINDOW,
-                100_000,
-                PART_WINDOW,
-                100_000,
-                1 << 20,
-                (long) tailChunks * SEGMENT_BYTES);
+                ofWal, true, Map.of(), ROW_WINDOW, 100_000, PART_WINDOW, 100_000, 1 << 20);
     }
 }

@@ -1075,19 +1075,19 @@ class WalTest {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 3 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300)));
         Follower handoff = wal.follower("handoff", true);
         int rows = 0;
-        while (wal.whyNoRoom(60_000) == null) {
+        while (wal.room().whyNone(60_000) == null) {
             append(TestBatches.ofBytes("row " + rows++, 60_000));
         }
         assertThat(rows).isBetween(9, 12);
         assertThatThrownBy(() -> append(TestBatches.ofBytes("one more", 60_000))).isInstanceOf(WalFullException.class);
-        assertThat(wal.retryAfterNoRoom()).isPositive();
+        assertThat(wal.room().retryAfter()).isPositive();
 
         List<Frame> frames = all(handoff);
         handoff.advance(frames.getLast().end());
         handoff.commit();
         keepHouse();
 
-        assertThat(wal.whyNoRoom(60_000)).isNull();
+        assertThat(wal.room().whyNone(60_000)).isNull();
         append(TestBatches.ofBytes("one more", 60_000));
         assertThat(frames).hasSize(rows);
         assertThat(all(handoff)).hasSize(1);
@@ -1100,8 +1100,8 @@ class WalTest {
         Follower handoff = wal.follower("handoff", true);
         Follower archive = wal.follower("archive", true);
         List<Double> shares = new ArrayList<>();
-        while (wal.whyNoRoom(20_000) == null) {
-            shares.add(wal.usedShare());
+        while (wal.room().whyNone(20_000) == null) {
+            shares.add(wal.room().usedShare());
             append(TestBatches.ofBytes("row " + shares.size(), 20_000));
         }
         assertThat(shares.getFirst()).isLessThan(0.05);
@@ -1110,12 +1110,12 @@ class WalTest {
         handoff.advance(all(handoff).getLast().end());
         handoff.commit();
         keepHouse();
-        assertThat(wal.usedShare()).as("held by the archive").isGreaterThan(0.9);
+        assertThat(wal.room().usedShare()).as("held by the archive").isGreaterThan(0.9);
 
         archive.advance(all(archive).getLast().end());
         archive.commit();
         keepHouse();
-        assertThat(wal.usedShare()).isLessThan(0.05);
+        assertThat(wal.room().usedShare()).isLessThan(0.05);
     }
 
     @Test
@@ -1126,7 +1126,7 @@ class WalTest {
         assertThat(IntStream.of(4, 2, 1, 0, -1).mapToObj(segments -> {
             disk.usableBytes(reserve + segments * SEGMENT_BYTES);
             clocks.passSeconds(1);
-            return Math.round(100 * wal.usedShare());
+            return Math.round(100 * wal.room().usedShare());
         })).containsExactly(0L, 50L, 75L, 100L, 100L);
     }
 
@@ -1138,7 +1138,7 @@ class WalTest {
         List<Long> segments = IntStream.of(90, 10, 0, -1).mapToObj(free -> {
             disk.usableBytes(reserve + free * SEGMENT_BYTES);
             clocks.passSeconds(1);
-            return wal.capacityBytes() / SEGMENT_BYTES;
+            return wal.room().capacityBytes() / SEGMENT_BYTES;
         }).toList();
 
         long own = segments.getLast();
@@ -1168,12 +1168,12 @@ class WalTest {
     @Test
     void aVolumeBelowItsReserveRefuses() throws IOException {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 1 << 20, true, Duration.ofSeconds(300)));
-        assertThat(wal.whyNoRoom(100)).isNull();
+        assertThat(wal.room().whyNone(100)).isNull();
 
         disk.usableBytes((1 << 20) - 1);
         clocks.passSeconds(1);
 
-        assertThat(wal.whyNoRoom(100)).contains("reserve_bytes");
+        assertThat(wal.room().whyNone(100)).contains("reserve_bytes");
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.wal.Follower;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
@@ -93,21 +94,24 @@ public final class WalNode implements AutoCloseable {
         this.directory = directory;
         this.clocks = clocks;
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        IngestConfig config = new IngestConfig(
-                directory,
+        WalConfig ofWal = new WalConfig(
+                directory.resolve("wal"),
                 NODE,
                 SEGMENT_BYTES,
                 maxBytes,
                 BenchDirectory.RESERVE_BYTES,
                 true,
+                Duration.ofSeconds(IngestSettings.DEDUP_REQUEST_WINDOW_SECONDS.defaultValue()),
+                IngestConfig.MAX_TAIL_BYTES);
+        IngestConfig config = new IngestConfig(
+                ofWal,
                 dedup,
                 Map.of(),
                 Duration.ofSeconds(IngestSettings.DEDUP_WINDOW_SECONDS.defaultValue()),
                 DEDUP_ROWS,
                 Duration.ofSeconds(IngestSettings.DEDUP_REQUEST_WINDOW_SECONDS.defaultValue()),
                 DEDUP_REQUESTS,
-                QUEUE_BYTES,
-                IngestConfig.MAX_TAIL_BYTES);
+                QUEUE_BYTES);
         SplittableRandom random = new SplittableRandom(clocks.wallNanos());
         node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, () -> {});
         loops = new Loops(telemetry, Duration.ofSeconds(1), ExitCode::poisoned).group(() -> STOP_LIMIT);

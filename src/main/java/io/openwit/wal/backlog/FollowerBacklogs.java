@@ -109,7 +109,7 @@ public final class FollowerBacklogs implements Stepper {
 
     private void sample() {
         watched.forEach(this::sample);
-        metrics.walBytes.labelValues("used").set(wal.neededBytes());
+        metrics.walBytes.labelValues("used").set(wal.room().neededBytes());
         metrics.walBytes.labelValues("limit").set(wal.maxBytes());
     }
 

@@ -3,17 +3,14 @@ package io.openwit.wal.ingest;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.TailCache;
+import io.openwit.wal.WalConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
 /// Configuration of an ingest node.
 ///
-/// @param dataDir the node's data directory; the WAL is in its folder `wal`
-/// @param segmentBytes size of one segment file of the WAL
-/// @param maxBytes size of all segment files together, at least two segments
-/// @param reserveBytes bytes that stay free on the volume
-/// @param syncOnWrite `false` acknowledges batches before they are forced to the disk
+/// @param wal keeps its heads files for the longer of the two windows
 /// @param dedup whether duplicates are dropped
 /// @param dedupOfTenant overrides `dedup` for single tenants
 /// @param rowWindow how long a single row is recognised as a duplicate
@@ -21,22 +18,15 @@ import java.util.Map;
 /// @param partWindow how long a whole request is recognised as a duplicate
 /// @param maxParts capacity of the window for requests, in fingerprints
 /// @param maxQueueBytes bytes of all batches without an answer; further batches are throttled
-/// @param tailBytes memory for the latest groups of the WAL
 public record IngestConfig(
-        Path dataDir,
-        NodeId node,
-        long segmentBytes,
-        long maxBytes,
-        long reserveBytes,
-        boolean syncOnWrite,
+        WalConfig wal,
         boolean dedup,
         Map<TenantId, Boolean> dedupOfTenant,
         Duration rowWindow,
         int maxRows,
         Duration partWindow,
         int maxParts,
-        long maxQueueBytes,
-        long tailBytes) {
+        long maxQueueBytes) {
     /// The most memory that the tail of the WAL can use well.
     public static final long MAX_TAIL_BYTES = TailCache.MAX_BYTES;
 
@@ -45,6 +35,9 @@ public record IngestConfig(
 
     public IngestConfig {
         dedupOfTenant = Map.copyOf(dedupOfTenant);
+        if (wal.headsAge().compareTo(rowWindow) < 0 || wal.headsAge().compareTo(partWindow) < 0) {
+            throw new IllegalArgumentException("a window is longer than the heads files are kept: " + wal.headsAge());
+        }
         if (maxQueueBytes < 1) {
             throw new IllegalArgumentException("the queue needs room for at least 1 byte: " + maxQueueBytes);
         }
@@ -52,7 +45,15 @@ public record IngestConfig(
 
     /// The directory of the WAL.
     public Path walDirectory() {
-        return dataDir.resolve("wal");
+        return wal.directory();
+    }
+
+    public NodeId node() {
+        return wal.node();
+    }
+
+    public long maxBytes() {
+        return wal.maxBytes();
     }
 
     boolean dedups(TenantId tenant) {
@@ -67,9 +68,5 @@ public record IngestConfig(
     /// Whether duplicates of any tenant are dropped.
     boolean dedupsAny() {
         return dedup || dedupOfTenant.containsValue(true);
-    }
-
-    Duration longestWindow() {
-        return rowWindow.compareTo(partWindow) > 0 ? rowWindow : partWindow;
     }
 }

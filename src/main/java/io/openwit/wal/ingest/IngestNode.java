@@ -17,7 +17,6 @@ import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.Wal;
-import io.openwit.wal.WalConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -72,7 +71,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
             LongSupplier epochFloor,
             Runnable onPoison)
             throws IOException {
-        Wal wal = openWal(config, disk, clocks, random, telemetry, epochFloor);
+        Wal wal = Wal.open(config.wal(), disk, clocks, random, telemetry, epochFloor);
         try {
             return over(wal, config, disk, clocks, random, telemetry, onPoison);
         } catch (IOException | RuntimeException e) {
@@ -87,28 +86,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         FingerprintKeyFile.adopt(disk, config.walDirectory(), key);
     }
 
-    /// The first half of [#open], for callers that retry each half separately.
-    public static Wal openWal(
-            IngestConfig config,
-            Disk disk,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry,
-            LongSupplier epochFloor)
-            throws IOException {
-        WalConfig logConfig = new WalConfig(
-                config.walDirectory(),
-                config.node(),
-                config.segmentBytes(),
-                config.maxBytes(),
-                config.reserveBytes(),
-                config.syncOnWrite(),
-                config.longestWindow(),
-                config.tailBytes());
-        return Wal.open(logConfig, disk, clocks, random, telemetry, epochFloor);
-    }
-
-    /// The second half of [#open].
+    /// As [#open], over a WAL that is open already.
     ///
     /// @param wal owned by the node after this returns; if this throws, the caller still owns it
     public static IngestNode over(
@@ -148,18 +126,18 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         fencing = new Fencing(clocks);
         copy = new CopyWait(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
-        backlog = new TenantBacklog(wal, config.maxBytes(), clocks);
+        backlog = new TenantBacklog(wal, clocks);
         throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
         writeLoop = new WriteLoop(wal, judge, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
             wal.epoch(),
-            config.syncOnWrite(),
+            config.wal().syncOnWrite(),
             DedupWindow.bytes(config.maxRows()) + DedupWindow.bytes(config.maxParts())
         });
-        telemetry.metrics().walSyncOnWrite.set(config.syncOnWrite() ? 1 : 0);
-        if (!config.syncOnWrite()) {
+        telemetry.metrics().walSyncOnWrite.set(config.wal().syncOnWrite() ? 1 : 0);
+        if (!config.wal().syncOnWrite()) {
             LOG.warning("rows are acknowledged before they are on the disk: processing.wal.sync_on_write=false;"
                     + " a power cut or a crash of the operating system loses the last ones");
         }
@@ -266,17 +244,17 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         if (whyNoCopy != null) {
             return new Outcome.Throttled(false, RETRY_AFTER_LATE_COPY, whyNoCopy);
         }
-        String whyNoRoom = wal.whyNoRoom(frameBytes);
+        String whyNoRoom = wal.room().whyNone(frameBytes);
         if (whyNoRoom != null) {
             writeLoop.lacksRoom(frameBytes);
             throttles.noRoom(whyNoRoom, frameBytes);
-            return new Outcome.Throttled(false, wal.retryAfterNoRoom(), whyNoRoom);
+            return new Outcome.Throttled(false, wal.room().retryAfter(), whyNoRoom);
         }
         if (!backlog.admits(tenant)) {
             throttles.noShare(tenant);
             return new Outcome.Throttled(
                     false,
-                    wal.retryAfterNoRoom(),
+                    wal.room().retryAfter(),
                     "the WAL has a large backlog, and the rest of it is kept for other tenants than " + tenant);
         }
         if (!queue.offer(pending)) {
@@ -304,7 +282,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     /// would acknowledge rows that a power cut can still take from this one.
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
-        return config.syncOnWrite() ? writeLoop.ask(header) : NO_ANSWER;
+        return config.wal().syncOnWrite() ? writeLoop.ask(header) : NO_ANSWER;
     }
 
     // --- identity
@@ -343,7 +321,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
 
     /// How much is in use of the writer's queue, the WAL or its volume, whichever is fullest; 0 to 1.
     public double usedShare() {
-        return Math.max(Math.min(1, (double) queue.bytes() / config.maxQueueBytes()), wal.usedShare());
+        return Math.max(Math.min(1, (double) queue.bytes() / config.maxQueueBytes()), wal.room().usedShare());
     }
 
     /// Refuses new batches while an operator empties the node. Their senders may try them again elsewhere.

@@ -15,6 +15,7 @@ import io.openwit.base.keys.KeySection;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,20 +96,25 @@ public final class IngestSettings {
         Map<TenantId, Boolean> dedupOfTenant = new HashMap<>();
         config.all(DEDUP_TENANTS)
                 .forEach((tenant, enabled) -> dedupOfTenant.put(new TenantId(tenant), enabled));
-        return new IngestConfig(
-                directory,
+        Duration rowWindow = Duration.ofSeconds(config.get(DEDUP_WINDOW_SECONDS));
+        Duration requestWindow = Duration.ofSeconds(config.get(DEDUP_REQUEST_WINDOW_SECONDS));
+        WalConfig ofWal = new WalConfig(
+                directory.resolve("wal"),
                 config.get(NodeSettings.NODE_ID_KEY),
                 segment,
                 config.get(WAL_MAX_BYTES).orElse(Math.max(MIN_SEGMENTS * segment, volume / 2)),
                 reserveBytes(config),
                 config.get(WAL_SYNC),
+                rowWindow.compareTo(requestWindow) > 0 ? rowWindow : requestWindow,
+                tailBytes);
+        return new IngestConfig(
+                ofWal,
                 config.get(DEDUP_ENABLED),
                 dedupOfTenant,
-                Duration.ofSeconds(config.get(DEDUP_WINDOW_SECONDS)),
+                rowWindow,
                 maxRows,
-                Duration.ofSeconds(config.get(DEDUP_REQUEST_WINDOW_SECONDS)),
+                requestWindow,
                 maxRequests,
-                MAX_QUEUE_BYTES,
-                tailBytes);
+                MAX_QUEUE_BYTES);
     }
 }

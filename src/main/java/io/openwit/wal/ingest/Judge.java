@@ -104,7 +104,7 @@ final class Judge implements AutoCloseable {
         long rowsFrom = enough.bytes();
         rows.reserve(past.heldFrom(enough).rows());
         parts.reserve(past.heldFrom(WalPosition.BEGINNING).parts());
-        past.replay(config.longestWindow().toNanos(), enough, new WalPast.Listener() {
+        past.replay(config.wal().headsAge().toNanos(), enough, new WalPast.Listener() {
             @Override
             public void frame(Frame frame) {
                 learn(frame, frame.position().bytes() >= rowsFrom);

@@ -35,10 +35,9 @@ final class TenantBacklog {
         private long end;
     }
 
-    /// @param maxBytes of the WAL
-    TenantBacklog(Wal wal, long maxBytes, Clocks clocks) {
+    TenantBacklog(Wal wal, Clocks clocks) {
         this.wal = wal;
-        pieceBytes = maxBytes / PIECES;
+        pieceBytes = wal.maxBytes() / PIECES;
         shares = new FairShares(clocks);
     }
 
@@ -50,7 +49,7 @@ final class TenantBacklog {
         }
         forgetPassed();
         // The last piece also counts what storage has already. No tenant holds more than the whole backlog.
-        return wal.durable().bytes() - wal.heldFrom().bytes() < free || shares.admits(tenant, 0, free);
+        return wal.durable().bytes() - wal.room().rowsHeldFrom() < free || shares.admits(tenant, 0, free);
     }
 
     /// Whether [#admits] would refuse the tenant while it has company.
@@ -60,7 +59,7 @@ final class TenantBacklog {
     }
 
     private long freeBytes() {
-        return wal.freeBytes() + wal.yieldedBytes();
+        return wal.room().freeBytes() + wal.room().yieldedBytes();
     }
 
     /// Counts a group that was written.
@@ -84,7 +83,7 @@ final class TenantBacklog {
     }
 
     private synchronized void forgetPassed() {
-        long passed = wal.heldFrom().bytes();
+        long passed = wal.room().rowsHeldFrom();
         for (Piece first = pieces.peek(); first != null && first.end <= passed; first = pieces.peek()) {
             first.bytesOfTenant.forEach(shares::give);
             pieces.remove();

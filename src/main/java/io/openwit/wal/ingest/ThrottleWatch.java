@@ -58,7 +58,9 @@ final class ThrottleWatch {
 
     void look() {
         String why = whyFull();
-        full.look(why == null ? null : why + wal.holders().map(names -> "; the WAL waits for " + names).orElse(""));
+        full.look(why == null
+                ? null
+                : why + wal.room().holders().map(names -> "; the WAL waits for " + names).orElse(""));
         slow.look(wasSlow.getAndSet(false) ? "the disk of the WAL takes batches more slowly than they arrive" : null);
     }
 
@@ -66,12 +68,12 @@ final class ThrottleWatch {
     private @Nullable String whyFull() {
         boolean isNew = wasFull.getAndSet(false);
         NoRoom refusal = last;
-        String forAll = wal.whyNoRoom(0);
+        String forAll = wal.room().whyNone(0);
         if (forAll != null || refusal == null) {
             return forAll;
         }
         boolean lasts = clocks.monotonicNanos() - refusal.nanos < RETRY_NANOS && (refusal.tenant == null
-                ? wal.whyNoRoom(refusal.frameBytes) != null
+                ? wal.room().whyNone(refusal.frameBytes) != null
                 : backlog.isOverShare(refusal.tenant));
         return isNew || lasts ? refusal.why : null;
     }

@@ -43,8 +43,8 @@ public final class WalOpening {
         Runnable onPoison = () -> wiring.fatal().accept(failed);
         try {
             Disk walDisk = new LostSectors(disk, config.walDirectory(), wiring.clocks());
-            Wal wal = retry(wiring.clocks(), () -> IngestNode.openWal(
-                    config, walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
+            Wal wal = retry(wiring.clocks(), () -> Wal.open(
+                    config.wal(), walDisk, wiring.clocks(), wiring.random(), wiring.telemetry(), () -> epochFloor));
             wal.obey(erased);
             try {
                 return retry(wiring.clocks(), () -> IngestNode.over(

@@ -141,7 +141,7 @@ final class WriteLoop implements Stepper {
     @Override
     public void awaitWork(long maxNanos) {
         long needed = lackingBytes;
-        if (needed > 0 && wal.whyNoRoom(needed) != null) {
+        if (needed > 0 && wal.room().whyNone(needed) != null) {
             telemetry.loopTimes().enter(State.BLOCKED);
         } else if (needed > 0) {
             lackingBytes = 0;
@@ -230,7 +230,7 @@ final class WriteLoop implements Stepper {
             group.batches().size(), cause.getMessage()
         });
         throttles.noRoom("the WAL is full: " + cause.getMessage(), group.bytes());
-        answerAll(new Outcome.Throttled(false, wal.retryAfterNoRoom(), "the WAL is full"));
+        answerAll(new Outcome.Throttled(false, wal.room().retryAfter(), "the WAL is full"));
         finish(0);
     }
 

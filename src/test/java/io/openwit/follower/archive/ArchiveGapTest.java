@@ -130,14 +130,14 @@ class ArchiveGapTest {
         GapPolicy policy = new GapPolicy(1L << 40, follower, () -> false, clocks);
 
         while (!policy.isGapDue()) {
-            assertThat(wal.whyNoRoom(64 << 10)).isNull();
+            assertThat(wal.room().whyNone(64 << 10)).isNull();
             appendOne();
             clocks.advanceMillis(200);
             wal.keeper().step();
         }
 
         assertThat(follower.lagBytes()).isGreaterThan(MAX_LOG * 3 / 4);
-        assertThat(wal.heldFrom()).as("its backlog counts for no tenant").isEqualTo(wal.durable());
+        assertThat(wal.room().rowsHeldFrom()).as("its backlog counts for no tenant").isEqualTo(wal.durable().bytes());
     }
 
     /// The restart closes the segment that holds the archive's backlog.

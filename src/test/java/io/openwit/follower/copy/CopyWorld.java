@@ -31,6 +31,7 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.Wal;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
@@ -124,9 +125,11 @@ final class CopyWorld implements AutoCloseable {
     private void start() throws IOException {
         clocks.passSeconds(2);
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
+        WalConfig ofWal = new WalConfig(
+                Path.of("/n1").resolve("wal"), new NodeId("n1"), segmentBytes, 1000L * segmentBytes, 0, true,
+                Duration.ofDays(30), 0);
         IngestConfig config = new IngestConfig(
-                Path.of("/n1"), new NodeId("n1"), segmentBytes, 1000L * segmentBytes, 0, true, true, Map.of(),
-                Duration.ofDays(30), 10_000, Duration.ofDays(30), 10_000, 64 << 20, 0);
+                ofWal, true, Map.of(), Duration.ofDays(30), 10_000, Duration.ofDays(30), 10_000, 64 << 20);
         node = new SteppedNode(
                 IngestNode.open(config, disk, clocks, random, telemetry, () -> StartEpoch.ofClock(clocks), () -> {}),
                 clocks);

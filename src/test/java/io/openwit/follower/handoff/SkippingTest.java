@@ -134,7 +134,7 @@ class SkippingTest {
     private void append(String row) throws IOException {
         Batch batch = TestBatches.logs(TenantId.DEFAULT, "<" + row + ">");
         Wal.Entry entry = new Wal.Entry(batch.header(), new long[0], 0, batch.rows());
-        assertThat(wal.whyNoRoom(entry.bytes())).as("%s, with the alarms %s", row, telemetry.alarms().standing())
+        assertThat(wal.room().whyNone(entry.bytes())).as("%s, with the alarms %s", row, telemetry.alarms().standing())
                 .isNull();
         wal.append(wal.stamp(), List.of(entry));
         wal.force();

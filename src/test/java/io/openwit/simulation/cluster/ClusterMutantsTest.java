@@ -69,7 +69,7 @@ class ClusterMutantsTest {
     @Test
     void findsANodeWithoutRoomThatDoesNotCountAsFull() throws ReflectiveOperationException {
         assertFinds(ClusterRun.STILL_USED,
-                changing("wal.Wal", "usedShare", instead(code -> code.dconst_0().dreturn())));
+                changing("wal.Room", "usedShare", instead(code -> code.dconst_0().dreturn())));
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.openwit.simulation.SimulatedChannel;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.cluster.History.Sending;
 import io.openwit.simulation.cluster.History.Written;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.SteppedNode;
@@ -63,9 +64,11 @@ final class RunningIngest {
         this.process = process;
         this.around = around;
         timeline = around.timeline();
+        WalConfig ofWal = new WalConfig(
+                DATA.resolve("wal"), name, SEGMENT_BYTES, SEGMENTS * SEGMENT_BYTES, RESERVE_BYTES, true, REQUEST_WINDOW,
+                SEGMENT_BYTES);
         IngestConfig config = new IngestConfig(
-                DATA, name, SEGMENT_BYTES, SEGMENTS * SEGMENT_BYTES, RESERVE_BYTES, true, true, Map.of(), ROW_WINDOW,
-                WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20, SEGMENT_BYTES);
+                ofWal, true, Map.of(), ROW_WINDOW, WINDOW_ENTRIES, REQUEST_WINDOW, WINDOW_ENTRIES, 1 << 20);
         IngestNode.adoptKey(config, disk, KEY);
         node = SteppedNode.open(config, disk, process, timeline.random(), process.telemetry(), this::poisoned);
         Destination to = new Destination(Destination.ONLY, new FlightEndpoint("storage", 9401));

@@ -13,6 +13,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
+import io.openwit.wal.WalConfig;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -43,21 +44,12 @@ class AppendAllocationTest {
         int batchesPerGroup = 64;
         int rows = 10;
         int rowBytes = 2_000;
-        IngestConfig config = new IngestConfig(
-                dir,
-                new NodeId("n1"),
-                SEGMENT_BYTES,
-                1L << 40,
-                0,
-                false, // the cost of a force is not measured here
-                true,
-                Map.of(),
-                Duration.ofSeconds(300),
-                1 << 17,
-                Duration.ofSeconds(3600),
-                1 << 17,
-                1 << 30,
+        // The cost of a force is not measured here.
+        WalConfig ofWal = new WalConfig(
+                dir.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 1L << 40, 0, false, Duration.ofSeconds(3600),
                 IngestConfig.MAX_TAIL_BYTES);
+        IngestConfig config = new IngestConfig(
+                ofWal, true, Map.of(), Duration.ofSeconds(300), 1 << 17, Duration.ofSeconds(3600), 1 << 17, 1 << 30);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         SplittableRandom random = new SplittableRandom(7);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

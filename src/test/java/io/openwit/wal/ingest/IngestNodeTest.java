@@ -18,6 +18,7 @@ import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import io.openwit.wal.TestBatches.Part;
+import io.openwit.wal.WalConfig;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,21 +67,12 @@ class IngestNodeTest {
 
     private IngestNode open() throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        IngestConfig config = new IngestConfig(
-                dir,
-                NODE,
-                SEGMENT_BYTES,
-                maxBytes,
-                0,
-                true,
-                dedup,
-                dedupOfTenant,
-                Duration.ofSeconds(300),
-                maxRows,
-                Duration.ofSeconds(3600),
-                1000,
-                maxQueueBytes,
+        WalConfig ofWal = new WalConfig(
+                dir.resolve("wal"), NODE, SEGMENT_BYTES, maxBytes, 0, true, Duration.ofSeconds(3600),
                 IngestConfig.MAX_TAIL_BYTES);
+        IngestConfig config = new IngestConfig(
+                ofWal, dedup, dedupOfTenant, Duration.ofSeconds(300), maxRows, Duration.ofSeconds(3600), 1000,
+                maxQueueBytes);
         node = IngestNode.open(config, disk, clocks, random, telemetry, () -> 0, poisonings::incrementAndGet);
         return node;
     }

@@ -13,6 +13,7 @@ import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import io.openwit.wal.TestBatches.Part;
+import io.openwit.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -189,10 +190,11 @@ class RecognitionTest {
     }
 
     private void open() throws IOException {
-        IngestConfig config = new IngestConfig(
-                dir, new NodeId("n1"), 256 << 10, 2 << 20, 0, syncOnWrite, dedup, Map.of(),
-                Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20,
+        WalConfig ofWal = new WalConfig(
+                dir.resolve("wal"), new NodeId("n1"), 256 << 10, 2 << 20, 0, syncOnWrite, Duration.ofHours(1),
                 IngestConfig.MAX_TAIL_BYTES);
+        IngestConfig config = new IngestConfig(
+                ofWal, dedup, Map.of(), Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20);
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         node = IngestNode.open(config, disk, clocks, new Random(1), telemetry, () -> 0, () -> {});
     }

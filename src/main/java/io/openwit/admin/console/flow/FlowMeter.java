@@ -118,7 +118,7 @@ final class FlowMeter {
     private WalFlow wal(Wal wal, List<FollowerFlow> followers, CounterWindow window) {
         long used = (long) gauge(metrics.walBytes, "used");
         // The volume may have less room than the limit leaves.
-        long free = Math.clamp(wal.maxBytes() - used, 0, wal.freeBytes());
+        long free = Math.clamp(wal.maxBytes() - used, 0, wal.room().freeBytes());
         OptionalDouble untilFull = followers.stream()
                 .filter(follower -> follower.part().holdsWal() && follower.growth() > 0)
                 .mapToDouble(follower -> (free + Math.max(0, used - follower.lagBytes())) / follower.growth())
@@ -130,7 +130,7 @@ final class FlowMeter {
                 window.rate(metrics.walBytesWritten, NO_LABEL),
                 (long) gauge(metrics.walQueueBytes),
                 used,
-                wal.capacityBytes(),
+                wal.room().capacityBytes(),
                 wal.oldest().bytes(),
                 wal.durable().bytes(),
                 untilFull);
