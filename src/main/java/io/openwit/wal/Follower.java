@@ -187,7 +187,7 @@ public final class Follower {
 
     /// Durable bytes of the WAL that this follower has not handled. Thread-safe.
     public long lagBytes() {
-        return Math.max(0, segments.durable() - passed(advanced));
+        return Math.max(0, segments.durable() - doneBytes());
     }
 
     /// Durable bytes of the WAL behind the cursor. Thread-safe.
@@ -197,7 +197,8 @@ public final class Follower {
 
     /// The position before which this follower has nothing left to do, forced or not. Thread-safe.
     public long doneBytes() {
-        return passed(advanced);
+        // A commit may have passed padding, copies or damage behind the last advance.
+        return Math.max(durable, passed(advanced));
     }
 
     /// Says that this follower skips what [#heldUpTo] names, so that it does not count as in the way of others.

@@ -77,6 +77,21 @@ class InvariantsTest {
         assertThat(wal.followers().positions()).isEmpty();
     }
 
+    /// The archive adds its lag to its durable position to find the end of a gap.
+    @Test
+    void theLagFromTheDurablePositionEndsWithinTheWal() throws IOException {
+        Follower follower = wal.follower("f", true);
+        assertThat(follower.next()).isNull();
+        follower.commit();
+        wal.append(wal.stamp(), List.of(ENTRY));
+        wal.force();
+        assertThat(follower.next()).isNotNull();
+
+        follower.advance(new WalPosition(follower.durable().bytes() + follower.lagBytes()));
+
+        assertThat(follower.doneBytes()).isEqualTo(wal.durable().bytes());
+    }
+
     @Test
     void aWindowIsNotSetForward() throws IOException {
         try (DedupWindow window = new DedupWindow(10, 1)) {
