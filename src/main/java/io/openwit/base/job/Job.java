@@ -50,6 +50,18 @@ public final class Job implements Stepper {
         boolean run() throws IOException;
     }
 
+    /// Ends a run as neither a success nor a failure, so the alarm stays as it is.
+    public static final class PutOffException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final Duration pause;
+
+        public PutOffException(Duration pause, IOException cause) {
+            super(cause.getMessage(), cause);
+            this.pause = pause;
+        }
+    }
+
     private record Alarming(Alarms alarms, Alarm alarm, String subject, int atFailures) {}
 
     /// A job that is due at once, and then after each period.
@@ -122,6 +134,10 @@ public final class Job implements Stepper {
             alarming.ifPresent(its -> its.alarms.clear(its.alarm, its.subject));
             pauseNanos = hasMore ? 0 : periodNanos;
             return hasMore;
+        } catch (PutOffException e) {
+            LOG.log(Level.FINE, "a job is put off: {0}", e.getMessage());
+            pauseNanos = e.pause.toNanos();
+            return false;
         } catch (IOException e) {
             pauseNanos = failed(e);
             return false;

@@ -73,7 +73,11 @@ public final class Committer implements Stepper {
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
-        renewal.step();
+        if (renewal.isDue()) {
+            renewal.step();
+            // The lease counts from the start of its renewal, so a whole period after a slow one could let it lapse.
+            renewal.after(RENEW_EVERY.minusNanos(clocks.monotonicNanos() - now));
+        }
         metrics.committer.set(holdsLease() ? 1 : 0);
         for (Signal signal : Signal.values()) {
             if (holdsLease() && now - dueNanos.getOrDefault(signal, now) >= 0) {

@@ -14,7 +14,6 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,7 +22,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.apache.iceberg.Snapshot;
@@ -36,8 +34,6 @@ import org.apache.iceberg.Table;
 /// The lease only avoids wasted work. Each commit is validated against the newest table, and each deletion against its
 /// references, so two nodes and other engines may do the same at the same time.
 public final class Maintenance implements Stepper {
-    private static final Logger LOG = Logger.getLogger(Maintenance.class.getName());
-
     /// The pause after a failure. It doubles with each further one, up to the task's period or [#MAX_RETRY].
     private static final Duration RETRY = Duration.ofMinutes(1);
 
@@ -105,12 +101,7 @@ public final class Maintenance implements Stepper {
         due.ifPresent(next -> {
             schedule.remove(next);
             schedule.add(next);
-            try {
-                next.job.step();
-            } catch (UncheckedIOException e) {
-                LOG.fine(next.subject + " is put off: " + e.getMessage());
-                next.job.after(e.getCause() instanceof LakeSetBackException ? RETRY : Duration.ZERO);
-            }
+            next.job.step();
         });
         return due.isPresent();
     }
@@ -161,7 +152,6 @@ public final class Maintenance implements Stepper {
         }
     }
 
-    /// @throws UncheckedIOException the run is neither a success nor a failure, so the alarm stays as it is
     private boolean run(Task task, LakeTables.Work<Boolean> work) throws IOException {
         try {
             boolean hasMore = LakeTables.checked(work);
@@ -170,10 +160,10 @@ public final class Maintenance implements Stepper {
         } catch (LakeSetBackException e) {
             // The committer finds the same, raises the alarm and tells the other nodes.
             count(task, "set_back");
-            throw new UncheckedIOException(e);
+            throw new Job.PutOffException(RETRY, e);
         } catch (IOException e) {
             if (upkeep.mustEnd().getAsBoolean()) {
-                throw new UncheckedIOException(e);
+                throw new Job.PutOffException(Duration.ZERO, e);
             }
             count(task, "failed");
             throw e;

@@ -9,7 +9,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.Retention;
+import io.openwit.storage.lake.Committer;
+import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.Ledger;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Logger;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DataFiles;
@@ -228,6 +232,42 @@ class LakeMaintenanceTest {
         assertThat(lake.files()).hasSize(2);
         assertThat(lake.objects(".parquet")).hasSize(3);
         assertThat(node.count("list .*")).isZero();
+    }
+
+    @Test
+    void aLakeThatIsSetBackIsNoFailureOfTheMaintenance() throws IOException {
+        lake.add(2);
+        lake.setCatalogBack();
+        Maintenance maintenance = node.stepper(false);
+
+        run(maintenance, Duration.ZERO);
+        run(maintenance, Duration.ofMinutes(1));
+
+        assertThat(node.metrics.maintenanceRuns.labelValues("merge", "set_back").get()).isEqualTo(2);
+        assertThat(node.alarms()).isEmpty();
+    }
+
+    @Test
+    void slowRenewalsKeepTheLeaseWithoutABreak() {
+        AtomicReference<Committer> committer = new AtomicReference<>();
+        List<Boolean> heldAtAnswer = new ArrayList<>();
+        Lake real = lake.test.lake;
+        Ledger slow = KeptLake.proxy(Ledger.class, (_, method, arguments) -> {
+            if (method.getName().equals("lease")) {
+                lake.pass(Duration.ofSeconds(7));
+                heldAtAnswer.add(committer.get().holdsLease());
+            }
+            return method.invoke(real.ledger(), arguments);
+        });
+        committer.set(new Committer(new Lake(real.node(), real.config(), real.objects(), slow, real.queries(),
+                real.postgres(), real.tables()), lake.clocks, node.upkeep.random(), node.telemetry));
+
+        while (heldAtAnswer.size() < 3) {
+            committer.get().step();
+            lake.pass(Duration.ofMillis(100));
+        }
+
+        assertThat(heldAtAnswer).containsExactly(false, true, true);
     }
 
     @Test
