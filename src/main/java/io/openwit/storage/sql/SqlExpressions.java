@@ -7,7 +7,6 @@ import static io.openwit.storage.sql.SqlTree.folded;
 import io.openwit.storage.sql.SqlTree.Node;
 import io.openwit.storage.sql.SqlType.AnyId;
 import io.openwit.storage.sql.SqlType.ListOf;
-import io.openwit.storage.sql.SqlType.Member;
 import io.openwit.storage.sql.SqlType.Plain;
 import io.openwit.storage.sql.SqlType.Row;
 import java.sql.SQLException;
@@ -132,12 +131,12 @@ final class SqlExpressions {
     private void lambda(Node lambda, Node list, SqlScope scope) throws SQLException, QueryFailedException {
         SqlType element = comparisons.typeOf(list).item();
         Node left = lambda.node("lhs");
-        List<Member> parameters = new ArrayList<>();
-        for (Node parameter : left.containsKey("column_names") ? List.of(left) : arguments(left)) {
-            String name = String.join(".", parameter.texts("column_names"));
-            parameters.add(new Member(name, parameters.isEmpty() ? element : Plain.UNKNOWN));
+        List<Node> parameters = left.containsKey("column_names") ? List.of(left) : arguments(left);
+        SqlScope inside = scope.reading(List.of());
+        for (int i = parameters.size() - 1; i >= 0; i--) {
+            String name = String.join(".", parameters.get(i).texts("column_names"));
+            inside.addAlias(name, i == 0 ? element : Plain.UNKNOWN);
         }
-        SqlScope inside = scope.open(new SqlScope.Lambda(new Row(parameters, true)));
         comparisons.typed(lambda, expression(lambda.node("expr"), inside));
     }
 

@@ -6,6 +6,7 @@ import static io.openwit.storage.sql.SqlTree.folded;
 
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
+import io.openwit.storage.sql.SqlTree.Node;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -65,14 +66,14 @@ final class SqlGuard {
     /// @param tree the result of `json_serialize_sql` for the statement
     /// @return the views that the statement reads
     /// @throws QueryFailedException INVALID: not valid SQL; FORBIDDEN: uses something that is not allowed
-    static Set<Signal> viewsOf(SqlTree.Node tree) throws QueryFailedException {
+    static Set<Signal> viewsOf(Node tree) throws QueryFailedException {
         if (Boolean.TRUE.equals(tree.get("error"))) {
-            String type = text(tree, "error_type");
+            String type = tree.text("error_type");
             if (type.equals(NOT_A_SELECT)) {
                 throw forbidden("only SELECT, DESCRIBE, SHOW, EXPLAIN, UNPIVOT and PIVOT are supported; PIVOT needs a"
                         + " list of values, as in 'pivot logs on severity in (9, 17) using count(*)'");
             }
-            throw new QueryFailedException(INVALID, OneLine.of(text(tree, "error_message")));
+            throw new QueryFailedException(INVALID, OneLine.of(tree.text("error_message")));
         }
         if (!(tree.get("statements") instanceof List<?> statements) || statements.size() != 1) {
             throw new QueryFailedException(INVALID, "send exactly one statement");
@@ -86,7 +87,7 @@ final class SqlGuard {
     /// @param tables names of the common table expressions that are visible here
     private void walk(@Nullable Object value, String under, Set<String> tables) throws QueryFailedException {
         switch (value) {
-            case Map<?, ?> node -> walkNode(node, under, tables);
+            case Node node -> walkNode(node, under, tables);
             case List<?> list -> {
                 for (Object item : list) {
                     walk(item, under, tables);
@@ -97,8 +98,8 @@ final class SqlGuard {
         }
     }
 
-    private void walkNode(Map<?, ?> node, String under, Set<String> tables) throws QueryFailedException {
-        String type = text(node, "type");
+    private void walkNode(Node node, String under, Set<String> tables) throws QueryFailedException {
+        String type = node.text("type");
         boolean expression = node.containsKey("class");
         if (!expression && !type.isEmpty() && !NODES.contains(type)) {
             throw forbidden("this kind of query is not supported: " + type.toLowerCase(Locale.ROOT));
@@ -109,44 +110,40 @@ final class SqlGuard {
             checkTable(node, type, tables);
         }
         Set<String> visible = tables;
-        if (node.get("cte_map") instanceof Map<?, ?> map && map.get("map") instanceof List<?> entries) {
-            // Each common table expression sees those before it; the query sees all of them.
-            for (Object entry : entries) {
-                if (entry instanceof Map<?, ?> named) {
-                    walk(named.get("value"), "value", visible);
-                    visible = with(visible, text(named, "key"));
-                }
-            }
+        // Each common table expression sees those before it; the query sees all of them.
+        for (Node entry : node.node("cte_map").nodes("map")) {
+            walk(entry.get("value"), "value", visible);
+            visible = with(visible, entry.text("key"));
         }
         for (Map.Entry<?, ?> member : node.entrySet()) {
             String name = String.valueOf(member.getKey());
             // In a recursive expression, only the recursive part can refer to the expression itself.
             boolean repeats = type.equals("RECURSIVE_CTE_NODE") && name.equals("right");
             if (!name.equals("cte_map")) {
-                walk(member.getValue(), name, repeats ? with(visible, text(node, "cte_name")) : visible);
+                walk(member.getValue(), name, repeats ? with(visible, node.text("cte_name")) : visible);
             }
         }
     }
 
-    private void checkTable(Map<?, ?> node, String type, Set<String> tables) throws QueryFailedException {
+    private void checkTable(Node node, String type, Set<String> tables) throws QueryFailedException {
         switch (type) {
             case "BASE_TABLE" -> checkTableName(node, tables);
             case "TABLE_FUNCTION" -> {
-                if (!(node.get("function") instanceof Map<?, ?> function)
-                        || !text(function, "class").equals("FUNCTION")
+                if (!(node.get("function") instanceof Node function)
+                        || !function.text("class").equals("FUNCTION")
                         || isQualified(function)
-                        || !TABLE_FUNCTIONS.contains(text(function, "function_name").toLowerCase(Locale.ROOT))) {
+                        || !TABLE_FUNCTIONS.contains(function.text("function_name").toLowerCase(Locale.ROOT))) {
                     throw forbidden("the only supported table functions are range, generate_series and unnest");
                 }
             }
             case "SHOW_REF" -> {
                 // `SHOW logs` contains a table name, `DESCRIBE logs` a query.
-                if (!(node.get("query") instanceof Map<?, ?>)) {
+                if (!(node.get("query") instanceof Node)) {
                     checkTableName(node, Set.of());
                 }
             }
             case "PIVOT" -> {
-                if (hasEnum(node.get("pivots"))) {
+                if (node.nodes("pivots").stream().anyMatch(pivot -> !pivot.text("pivot_enum").isEmpty())) {
                     throw forbidden("PIVOT needs a list of values, as in: on severity in (9, 17)");
                 }
             }
@@ -155,42 +152,29 @@ final class SqlGuard {
         }
     }
 
-    /// Whether a pivot takes its values from an enum type.
-    private static boolean hasEnum(@Nullable Object pivots) {
-        return pivots instanceof List<?> list
-                && list.stream()
-                        .anyMatch(pivot -> pivot instanceof Map<?, ?> map && !text(map, "pivot_enum").isEmpty());
-    }
-
-    private void checkTableName(Map<?, ?> node, Set<String> tables) throws QueryFailedException {
-        String name = folded(text(node, "table_name"));
+    private void checkTableName(Node node, Set<String> tables) throws QueryFailedException {
+        String name = folded(node.text("table_name"));
         if (isQualified(node) || node.get("at_clause") != null) {
             throw forbidden("table " + OneLine.of(name)
                     + " cannot have a schema or a version; the tables are logs, traces and metrics");
         }
-        if (tables.contains(name)) {
-            return;
+        if (!tables.contains(name)) {
+            signals.add(SqlTree.viewOf(node).orElseThrow(() -> forbidden(
+                    "there is no table " + OneLine.of(name) + "; the tables are logs, traces and metrics")));
         }
-        for (Signal signal : Signal.values()) {
-            if (signal.label().equals(name)) {
-                signals.add(signal);
-                return;
-            }
-        }
-        throw forbidden("there is no table " + OneLine.of(name) + "; the tables are logs, traces and metrics");
     }
 
     /// Also called for table functions, with their arguments.
-    private static void checkExpression(Map<?, ?> node, String under) throws QueryFailedException {
-        switch (text(node, "class")) {
+    private static void checkExpression(Node node, String under) throws QueryFailedException {
+        switch (node.text("class")) {
             case "FUNCTION", "WINDOW" -> {
-                String name = text(node, "function_name").toLowerCase(Locale.ROOT);
+                String name = node.text("function_name").toLowerCase(Locale.ROOT);
                 boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
                 if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
                     throw forbidden("the function " + OneLine.of(name) + " is not supported");
                 }
-                if (name.equals("json_serialize_sql") && node instanceof SqlTree.Node call) {
-                    checkParsedTexts(call);
+                if (name.equals("json_serialize_sql")) {
+                    checkParsedTexts(node);
                 }
                 if (Boolean.TRUE.equals(node.get("export_state"))) {
                     throw forbidden("EXPORT_STATE is not supported");
@@ -203,12 +187,12 @@ final class SqlGuard {
                 {
                 }
             default -> throw forbidden("this kind of expression is not supported: "
-                    + text(node, "class").toLowerCase(Locale.ROOT));
+                    + node.text("class").toLowerCase(Locale.ROOT));
         }
     }
 
-    private static void checkParsedTexts(SqlTree.Node call) throws QueryFailedException {
-        for (SqlTree.Node argument : SqlEdits.arguments(call)) {
+    private static void checkParsedTexts(Node call) throws QueryFailedException {
+        for (Node argument : SqlEdits.arguments(call)) {
             String text = SqlEdits.literal(argument);
             if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
                 throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
@@ -217,12 +201,10 @@ final class SqlGuard {
         }
     }
 
-    private static boolean isQualified(Map<?, ?> node) {
-        boolean longPath = node.get("qualified_name") instanceof Map<?, ?> qualified
-                && qualified.get("path") instanceof List<?> path
-                && path.size() > 1;
-        String schema = text(node, "schema_name") + text(node, "schema");
-        String catalog = text(node, "catalog_name") + text(node, "catalog");
+    private static boolean isQualified(Node node) {
+        boolean longPath = node.node("qualified_name").get("path") instanceof List<?> path && path.size() > 1;
+        String schema = node.text("schema_name") + node.text("schema");
+        String catalog = node.text("catalog_name") + node.text("catalog");
         return longPath || !schema.isEmpty() || !catalog.isEmpty();
     }
 
@@ -233,10 +215,6 @@ final class SqlGuard {
         Set<String> more = new HashSet<>(names);
         more.add(folded(name));
         return more;
-    }
-
-    private static String text(Map<?, ?> node, String name) {
-        return node.get(name) instanceof String text ? text : "";
     }
 
     private static QueryFailedException forbidden(String why) {

@@ -2,7 +2,6 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.sql.SqlScope.Table;
 import io.openwit.storage.sql.SqlTree.Node;
@@ -92,11 +91,11 @@ final class SqlRewriter {
             if (definition.text("type").equals("RECURSIVE_CTE_NODE")) {
                 SqlScope inside = withCommonTables(definition, scope);
                 columns = query(definition.node("left"), inside).renamed(aliases);
-                query(definition.node("right"), inside.open(new SqlScope.With(entry, columns)));
+                query(definition.node("right"), inside.with(entry.text("key"), columns));
             } else {
                 columns = query(definition, scope).renamed(aliases);
             }
-            scope = scope.open(new SqlScope.With(entry, columns));
+            scope = scope.with(entry.text("key"), columns);
         }
         return scope;
     }
@@ -280,7 +279,9 @@ final class SqlRewriter {
 
     private Row columns(Node table, SqlScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
-            case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name")).orElseGet(() -> view(table));
+            case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name"))
+                    .or(() -> SqlTree.viewOf(table).map(SqlType::of))
+                    .orElse(Row.UNKNOWN);
             case "SUBQUERY" -> query(table.node("subquery").node("node"), scope);
             case "TABLE_FUNCTION" -> tableFunction(table, scope);
             case "EXPRESSION_LIST" -> values(table, scope);
@@ -327,15 +328,6 @@ final class SqlRewriter {
             columns.add(new Member(table.text("alias"), type));
         }
         return new Row(columns, !hasTwoNames);
-    }
-
-    private static Row view(Node table) {
-        for (Signal signal : Signal.values()) {
-            if (signal.label().equals(folded(table.text("table_name")))) {
-                return SqlType.of(signal);
-            }
-        }
-        return Row.UNKNOWN;
     }
 
     private Row values(Node table, SqlScope scope) throws SQLException, QueryFailedException {

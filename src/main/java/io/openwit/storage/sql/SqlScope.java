@@ -2,7 +2,6 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.storage.sql.SqlTree.Node;
 import io.openwit.storage.sql.SqlType.Member;
 import io.openwit.storage.sql.SqlType.Plain;
 import io.openwit.storage.sql.SqlType.Row;
@@ -11,55 +10,50 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The names that an expression can refer to: those of one `with`, `select` or lambda, then those of the scopes around
 /// it. Not thread-safe.
 final class SqlScope {
-    /// What has opened a scope.
-    sealed interface Origin {}
-
-    /// A common table expression.
-    ///
-    /// @param entry its name and query, as in the syntax tree
-    record With(Node entry, Row columns) implements Origin {}
-
-    private record Select(List<Table> tables) implements Origin {}
-
-    record Lambda(Row parameters) implements Origin {}
-
     /// A table in `from`.
     record Table(String name, Row columns) {}
 
     private final @Nullable SqlScope outer;
-    private final Origin origin;
+    private final List<Table> tables;
+
+    /// The aliases of a `select`, or the parameters of a lambda.
     private final Map<String, SqlType> aliases = new HashMap<>();
 
+    private final Map<String, Row> commonTables;
+
     SqlScope() {
-        this(null, new Select(List.of()));
+        this(null, List.of(), Map.of());
     }
 
-    private SqlScope(@Nullable SqlScope outer, Origin origin) {
+    private SqlScope(@Nullable SqlScope outer, List<Table> tables, Map<String, Row> commonTables) {
         this.outer = outer;
-        this.origin = origin;
+        this.tables = tables;
+        this.commonTables = commonTables;
     }
 
-    SqlScope open(Origin inner) {
-        return new SqlScope(this, inner);
+    /// The scope that follows a common table expression.
+    SqlScope with(String name, Row columns) {
+        return new SqlScope(this, List.of(), Map.of(folded(name), columns));
     }
 
     /// The scope of expressions that can refer to these tables.
-    SqlScope reading(List<Table> tables) {
-        return open(new Select(List.copyOf(tables)));
+    SqlScope reading(List<Table> read) {
+        return new SqlScope(this, List.copyOf(read), Map.of());
     }
 
-    /// This scope and those around it, from the inside out.
-    private List<SqlScope> outwards() {
-        List<SqlScope> scopes = new ArrayList<>();
-        for (SqlScope scope = this; scope != null; scope = scope.outer) {
-            scopes.add(scope);
+    /// Searches this scope and those around it, from the inside out.
+    private <T> Optional<T> nearest(Function<SqlScope, Optional<T>> search) {
+        Optional<T> found = Optional.empty();
+        for (SqlScope scope = this; scope != null && found.isEmpty(); scope = scope.outer) {
+            found = search.apply(scope);
         }
-        return scopes;
+        return found;
     }
 
     /// Adds the name of a column in the result. A column of a table with the same name goes first.
@@ -68,12 +62,7 @@ final class SqlScope {
     }
 
     Optional<Row> findCommonTable(String name) {
-        for (SqlScope scope : outwards()) {
-            if (scope.origin instanceof With with && folded(with.entry().text("key")).equals(folded(name))) {
-                return Optional.of(with.columns());
-            }
-        }
-        return Optional.empty();
+        return nearest(scope -> Optional.ofNullable(scope.commonTables.get(folded(name))));
     }
 
     /// The columns of the tables of this `select`.
@@ -82,7 +71,7 @@ final class SqlScope {
     Row columns(String table) {
         List<Member> columns = new ArrayList<>();
         boolean inOrder = true;
-        for (Table candidate : origin instanceof Select select ? select.tables() : List.<Table>of()) {
+        for (Table candidate : tables) {
             if (table.isEmpty() || folded(candidate.name()).equals(folded(table))) {
                 columns.addAll(candidate.columns().members());
                 inOrder &= candidate.columns().inOrder();
@@ -93,20 +82,11 @@ final class SqlScope {
 
     /// The type of a name such as `body`, `l.body` or `l.attributes.size`; empty if no scope knows its first part.
     Optional<SqlType> find(List<String> path) {
-        for (SqlScope scope : outwards()) {
-            Optional<SqlType> type = scope.findHere(path);
-            if (type.isPresent()) {
-                return type;
-            }
-        }
-        return Optional.empty();
+        return nearest(scope -> scope.findHere(path));
     }
 
     private Optional<SqlType> findHere(List<String> path) {
         String first = path.getFirst();
-        if (origin instanceof Lambda lambda) {
-            return lambda.parameters().find(first).map(type -> members(type, path, 1));
-        }
         Row table = columns(first);
         Optional<SqlType> ofTable = path.size() > 1 ? table.find(path.get(1)) : Optional.empty();
         return ofTable.map(type -> members(type, path, 2))

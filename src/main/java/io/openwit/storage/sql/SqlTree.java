@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the syntax tree of a statement, in the JSON of the engine's `json_serialize_sql` and
@@ -213,6 +215,12 @@ final class SqlTree {
     /// Whether the node is a `select`, a set operation or a recursive common table expression.
     static boolean isQuery(Node node) {
         return node.text("type").endsWith("_NODE");
+    }
+
+    /// The view that has the name of a table in `from`.
+    static Optional<Signal> viewOf(Node table) {
+        String name = folded(table.text("table_name"));
+        return Stream.of(Signal.values()).filter(signal -> signal.label().equals(name)).findFirst();
     }
 
     /// The name in the form in which the engine compares names: only ASCII letters are folded to lower case.

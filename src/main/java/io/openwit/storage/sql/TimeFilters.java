@@ -5,17 +5,13 @@ import static io.openwit.storage.sql.SqlTree.folded;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.sql.NeededTimes.Period;
 import io.openwit.storage.sql.SqlTree.Node;
-import io.openwit.wire.columnar.Schemas;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the conditions of a statement that tell which times it needs of the views.
@@ -30,21 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// A view can occur in a statement several times. Then the statement needs what any of the places needs. A common
 /// table expression with the name of a view counts as that view, which can only add to what is needed.
 final class TimeFilters {
-    private static final Map<Signal, Set<String>> TIMES = new EnumMap<>(Signal.class);
-
-    static {
-        for (Signal signal : Signal.values()) {
-            Set<String> times = new HashSet<>();
-            Schemas.of(signal).getFields().stream()
-                    .filter(field -> field.getType() instanceof ArrowType.Timestamp)
-                    .forEach(field -> times.add(field.getName()));
-            if (signal == Signal.LOGS) {
-                times.add(ParquetRows.EVENT_TIME);
-            }
-            TIMES.put(signal, times);
-        }
-    }
-
     /// Functions that return the same value at each call in a transaction.
     private static final Set<String> STABLE = Set.of(
             "+",
@@ -130,7 +111,7 @@ final class TimeFilters {
                     inside = limits(node);
                 } else if (node.text("type").equals("BASE_TABLE")) {
                     List<Limit> limits = found.getOrDefault(node, List.of());
-                    signal(node).ifPresent(signal -> places.add(new Place(signal, limits)));
+                    SqlTree.viewOf(node).ifPresent(signal -> places.add(new Place(signal, limits)));
                 }
                 for (Object member : node.values()) {
                     walk(member, inside);
@@ -140,13 +121,6 @@ final class TimeFilters {
             case null, default -> {
             }
         }
-    }
-
-    private static Optional<Signal> signal(Node table) {
-        String name = folded(table.text("table_name"));
-        return List.of(Signal.values()).stream()
-                .filter(signal -> signal.label().equals(name))
-                .findFirst();
     }
 
     private Map<Node, List<Limit>> limits(Node select) {
@@ -164,14 +138,14 @@ final class TimeFilters {
     private static void addTables(Node from, Map<Node, List<Limit>> tables) {
         switch (from.text("type")) {
             case "BASE_TABLE" -> {
-                boolean renamed = from.get("column_name_alias") instanceof List<?> names && !names.isEmpty();
-                if (!renamed && from.get("sample") == null && signal(from).isPresent()) {
+                boolean renamed = !from.texts("column_name_alias").isEmpty();
+                if (!renamed && from.get("sample") == null && SqlTree.viewOf(from).isPresent()) {
                     tables.put(from, new ArrayList<>());
                 }
             }
             case "JOIN" -> {
                 boolean plain = Set.of("REGULAR", "CROSS").contains(from.text("ref_type"))
-                        && !(from.get("using_columns") instanceof List<?> using && !using.isEmpty());
+                        && from.texts("using_columns").isEmpty();
                 if (plain && Set.of("INNER", "LEFT").contains(from.text("join_type"))) {
                     addTables(from.node("left"), tables);
                 }
@@ -208,8 +182,8 @@ final class TimeFilters {
         }
         String name = folded(String.valueOf(path.getLast()));
         List<Node> owners = tables.keySet().stream()
-                .filter(table -> signal(table).filter(signal -> TIMES.getOrDefault(signal, Set.of()).contains(name))
-                        .isPresent())
+                .filter(table -> SqlTree.viewOf(table)
+                        .filter(view -> SqlType.of(view).member(name).isTime()).isPresent())
                 .filter(table -> path.size() == 1 || nameOf(table).equals(folded(String.valueOf(path.getFirst()))))
                 .toList();
         boolean isAlias = select.nodes("select_list").stream()
@@ -237,8 +211,7 @@ final class TimeFilters {
             case "CAST" -> isConstant(node.node("child"));
             case "FUNCTION" ->
                 STABLE.contains(folded(node.text("function_name")))
-                        && node.nodes("arguments").stream()
-                                .allMatch(argument -> isConstant(argument.node("expression")));
+                        && SqlEdits.arguments(node).stream().allMatch(TimeFilters::isConstant);
             default -> false;
         };
     }
