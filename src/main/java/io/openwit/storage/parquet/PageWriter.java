@@ -49,7 +49,6 @@ final class PageWriter implements Closeable {
         private final LargePages largePages = new LargePages();
         private final byte[] buffer;
         private int buffered;
-        private long count;
         private long written;
 
         Counted(DiskFile file, byte[] buffer) {
@@ -63,7 +62,6 @@ final class PageWriter implements Closeable {
                 flush();
             }
             buffer[buffered++] = (byte) value;
-            count++;
         }
 
         @Override
@@ -78,14 +76,12 @@ final class PageWriter implements Closeable {
                 System.arraycopy(bytes, from, buffer, buffered, length);
                 buffered += length;
             }
-            count += length;
         }
 
         void writeLargePage(byte[] bytes, int from, int length) throws IOException {
             flush();
-            largePages.addPage(count, length);
+            largePages.addPage(written, length);
             writeThrough(bytes, from, length);
-            count += length;
         }
 
         @Override
@@ -125,7 +121,7 @@ final class PageWriter implements Closeable {
 
     /// Number of bytes in the file so far.
     long position() {
-        return out.count;
+        return out.written + out.buffered;
     }
 
     /// Ends the body of the file with the list of its [LargePages].
@@ -154,9 +150,9 @@ final class PageWriter implements Closeable {
         header.setUncompressed_page_size(content.size());
         header.setCompressed_page_size(length);
         header.setCrc((int) crc.getValue());
-        long offset = out.count;
+        long offset = position();
         Util.writePageHeader(header, out);
-        int headerBytes = (int) (out.count - offset);
+        int headerBytes = (int) (position() - offset);
         compressedContent(compressed, 0, length);
         return new Written(offset, headerBytes + length, headerBytes + content.size());
     }

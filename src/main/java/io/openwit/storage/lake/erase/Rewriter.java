@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.FileFormat;
@@ -65,9 +65,10 @@ public final class Rewriter {
     ///
     /// @param file without its statistics
     /// @param hasDeletes whether a delete file of another engine applies to it
-    record Live(DataFile file, boolean hasDeletes) {
-        static Live of(FileScanTask task) {
-            return new Live(task.file().copyWithoutStats(), !task.deletes().isEmpty());
+    /// @param choice makes the choice of its rows that go
+    record Live(DataFile file, boolean hasDeletes, Supplier<Choice> choice) {
+        static Live of(FileScanTask task, Supplier<Choice> choice) {
+            return new Live(task.file().copyWithoutStats(), !task.deletes().isEmpty(), choice);
         }
 
         ObjectUrl url() {
@@ -112,16 +113,14 @@ public final class Rewriter {
     /// Takes files from the head of a queue, and replaces those that have chosen rows in one commit.
     ///
     /// @param table as it was when the queue was planned; a commit brings it up to date
-    /// @param choices gives the choice for each file
     /// @param deletion a condition in SQL for the same rows, for the operator
     /// @throws IOException also if another commit has removed one of the files; the caller then plans again
-    Map<Live, Result> replaceSome(
-            LakeTable table, long plannedSnapshot, Queue<Live> queue, Function<Live, Choice> choices, String deletion)
+    Map<Live, Result> replaceSome(LakeTable table, long plannedSnapshot, Queue<Live> queue, String deletion)
             throws IOException {
         Map<Live, Result> results = new LinkedHashMap<>();
         for (long bytes = 0; !queue.isEmpty() && results.size() < MAX_COMMIT_FILES && bytes < MAX_COMMIT_BYTES;) {
             Live live = queue.remove();
-            results.put(live, rewrite(table, live, choices.apply(live), deletion));
+            results.put(live, rewrite(table, live, live.choice.get(), deletion));
             bytes += live.file.fileSizeInBytes();
         }
         long replaced = results.values().stream().filter(Result.Replaced.class::isInstance).count();

@@ -150,7 +150,7 @@ final class TableErasure {
         plannedSnapshot = snapshot == null ? 0 : snapshot.snapshotId();
         Set<String> stillBlocked = new HashSet<>();
         TenantFiles.visit(table, rows.tenant(), (task, isWithinBounds) -> {
-            Live live = Live.of(task);
+            Live live = Live.of(task, () -> rows);
             if (!isWithinBounds) {
                 unaffected.add(live.url());
             } else if (advice.containsKey(keyOf(live))) {
@@ -190,8 +190,7 @@ final class TableErasure {
         // A commit that fails may have had its effect.
         isSearched = false;
         Map<Live, Result> results = rewriter.replaceSome(
-                rewriter.current(signal), plannedSnapshot, planned, _ -> rows,
-                "tenant = '" + rows.tenant() + "'");
+                rewriter.current(signal), plannedSnapshot, planned, "tenant = '" + rows.tenant() + "'");
         for (Map.Entry<Live, Result> each : results.entrySet()) {
             note(each.getKey(), each.getValue());
         }

@@ -23,7 +23,6 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
@@ -93,9 +92,6 @@ public final class TenantDays implements Stepper {
         final UrlSet seen;
 
         final Queue<Live> queue = new ArrayDeque<>();
-
-        /// The day of each file in the queue.
-        final Map<Live, LocalDate> days = new HashMap<>();
 
         long snapshot;
         boolean hasMore = true;
@@ -181,9 +177,7 @@ public final class TenantDays implements Stepper {
 
     private void rewrite(LakeTable table, Pass pass) throws IOException {
         Map<Live, Result> results = rewriter.replaceSome(
-                table, pass.snapshot, pass.queue,
-                live -> choice(pass.goal.dropped, Objects.requireNonNull(pass.days.get(live))),
-                "tenant = 'TENANT' AND batch_day < DATE 'FIRST KEPT DAY'");
+                table, pass.snapshot, pass.queue, "tenant = 'TENANT' AND batch_day < DATE 'FIRST KEPT DAY'");
         long replaced = results.values().stream().filter(Result.Replaced.class::isInstance).count();
         if (replaced > 0) {
             LOG.info("retention has removed days of single tenants: table=" + table.signal().label() + " files="
@@ -218,7 +212,6 @@ public final class TenantDays implements Stepper {
         DroppedDays wanted = pass.goal.dropped;
         Snapshot snapshot = table.iceberg().currentSnapshot();
         pass.snapshot = snapshot == null ? 0 : snapshot.snapshotId();
-        pass.days.clear();
         pass.hasMore = false;
         Schema schema = table.iceberg().schema();
         Map<TenantId, InclusiveMetricsEvaluator> bounds = new HashMap<>();
@@ -238,9 +231,7 @@ public final class TenantDays implements Stepper {
                         pass.hasMore = true;
                         return;
                     }
-                    Live live = Live.of(task);
-                    pass.queue.add(live);
-                    pass.days.put(live, day.get());
+                    pass.queue.add(Live.of(task, () -> choice(wanted, day.get())));
                 }
             }
         }
