@@ -140,6 +140,11 @@ public final class PageJson {
         }
     }
 
+    /// Whether an object has any field of a page. The JSON of another program would read as a page of zeros.
+    public static boolean resembles(Class<?> page, Map<?, ?> fields) {
+        return !page.isRecord() || FIELDS.get(page).keySet().stream().anyMatch(fields::containsKey);
+    }
+
     /// Makes a record from an object that was read as a map.
     public static <T> T as(Class<T> type, @Nullable Object fields) {
         return type.cast(Objects.requireNonNull(bind(type, fields)));

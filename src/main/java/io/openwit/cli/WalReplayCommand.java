@@ -168,7 +168,11 @@ final class WalReplayCommand extends WalCommand.Reading {
         } else {
             WalReplay replay = WalReplay.toStorage(disk, wal, storage);
             for (Target to : storage.values()) {
-                to.checked();
+                try {
+                    to.checked();
+                } catch (IOException e) {
+                    throw CommandException.failed("--token-file: " + e.getMessage(), e);
+                }
             }
             isComplete = fromDirectory(replay, output, storage) && !withLetters.contains(STORAGE);
         }

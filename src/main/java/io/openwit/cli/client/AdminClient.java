@@ -21,6 +21,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -86,7 +87,11 @@ public final class AdminClient implements AutoCloseable {
     private <P> P read(HttpRequest.Builder request, String path, Class<P> page)
             throws CommandException, InterruptedException {
         try (InputStream body = send(request, path).body()) {
-            return PageJson.read(body, page);
+            Map<?, ?> fields = PageJson.read(body, Map.class);
+            if (!PageJson.resembles(page, fields)) {
+                throw CommandException.failed(url + " is not the admin address of a node");
+            }
+            return PageJson.as(page, fields);
         } catch (IOException e) {
             throw broken(e);
         }

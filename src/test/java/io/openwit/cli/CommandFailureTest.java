@@ -1,0 +1,75 @@
+package io.openwit.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.bench.WalNode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+final class CommandFailureTest {
+    private HttpServer stranger;
+    private String address;
+    private String failure = "";
+
+    @BeforeEach
+    void startAServerThatIsNoNode() throws IOException {
+        stranger = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody().write("{\"status\": \"ok\"}".getBytes(UTF_8));
+            }
+        });
+        stranger.start();
+        address = "127.0.0.1:" + stranger.getAddress().getPort();
+    }
+
+    @AfterEach
+    void stop() {
+        stranger.stop(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"deadletter redrive", "deadletter ls", "deadletter set-aside b", "drain", "lake repair"})
+    void theJsonOfAnotherServerIsNoSuccess(String command) {
+        int code = run((command + " --url " + address).split(" "));
+
+        assertThat(code).isEqualTo(ExitCode.FAILED);
+        assertThat(failure).isEqualTo("http://" + address + " is not the admin address of a node");
+    }
+
+    @Test
+    void aReplayDoesNotBlameTheWalForAMissingTokenFile(@TempDir Path data) throws IOException {
+        WalNode.open(data, WalNode.Behind.STANDING, 1L << 30, false, new SystemClocks()).abandon();
+        Path token = data.resolve("missing.token");
+
+        int code = run("wal", "replay", data.toString(), "--endpoint=grpc://" + address, "--token-file=" + token);
+
+        assertThat(code).isEqualTo(ExitCode.FAILED);
+        assertThat(failure).startsWith("--token-file: ").contains(token.toString()).doesNotContain("WAL");
+    }
+
+    /// Leaves the log and the temporary directory of this process as they are.
+    private int run(String... arguments) {
+        return Main.commandLine()
+                .setExecutionStrategy(new CommandLine.RunLast())
+                .setExecutionExceptionHandler((e, _, _) -> {
+                    failure = String.valueOf(e.getMessage());
+                    return ((CommandException) e).exitCode();
+                })
+                .execute(arguments);
+    }
+}
