@@ -6,20 +6,12 @@ import io.openwit.cli.client.AdminClient;
 import io.openwit.config.SettingVariables;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// A command that calls the admin address of a node.
-@Command(mixinStandardHelpOptions = true)
-abstract class AdminCommand implements Callable<Integer> {
-    @Spec
-    CommandSpec spec;
-
+abstract class AdminCommand extends Subcommand {
     @Option(
             names = "--url",
             paramLabel = "ADMIN_URL",
@@ -48,12 +40,6 @@ abstract class AdminCommand implements Callable<Integer> {
         try (AdminClient admin = connect()) {
             return run(admin);
         }
-    }
-
-    /// Prints a line at once.
-    final void say(String line) {
-        spec.commandLine().getOut().println(line);
-        spec.commandLine().getOut().flush();
     }
 
     private AdminClient connect() throws CommandException, ConfigException {

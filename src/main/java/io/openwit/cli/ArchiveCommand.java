@@ -5,7 +5,6 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.archive.ArchiveDamage;
@@ -27,12 +26,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /// `archive ls`, `archive verify` and `archive restore`.
 @Command(
@@ -96,11 +92,7 @@ final class ArchiveCommand extends CommandGroup {
     }
 
     /// A command that prints the files of an archive, and any damage.
-    @Command(mixinStandardHelpOptions = true)
-    private abstract static class Listing implements Callable<Integer> {
-        @Spec
-        CommandSpec spec;
-
+    private abstract static class Listing extends Subcommand {
         @Mixin
         ArchiveOptions archiveOptions = new ArchiveOptions();
 
@@ -117,15 +109,15 @@ final class ArchiveCommand extends CommandGroup {
             }
             boolean verifies = this instanceof Verify;
             String verb = verifies ? "verifying" : "listing";
-            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, Unit.BYTES)) {
-                PrintWriter out = spec.commandLine().getOut();
+            try (ProgressBar bar = openBar(verb, Unit.BYTES)) {
+                PrintWriter out = out();
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
-                        new BucketListing(out, damage -> tell(BucketRestore.lineOf(damage)))
+                        new BucketListing(out, damage -> noteDamage(BucketRestore.lineOf(damage)))
                                 .print(archiveOptions.open(store), selection, verifies, bar::add);
                     }
                 } else {
-                    print(selection, out, bar, damage -> tell(ArchiveRestore.lineOf(damage)));
+                    print(selection, out, bar, damage -> noteDamage(ArchiveRestore.lineOf(damage)));
                 }
                 if (verifies && isWhole) {
                     out.println("no damage found");
@@ -140,9 +132,9 @@ final class ArchiveCommand extends CommandGroup {
         abstract void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
                 throws CommandException, IOException;
 
-        private void tell(String damage) {
+        private void noteDamage(String damage) {
             isWhole = false;
-            spec.commandLine().getErr().println("damaged: " + damage);
+            tell("damaged: " + damage);
         }
     }
 

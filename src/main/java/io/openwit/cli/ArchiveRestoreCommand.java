@@ -30,7 +30,6 @@ import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.Target;
 import io.openwit.wal.LostSectors;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -39,14 +38,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `archive restore DIR --endpoint grpc://host:9401`, and `archive restore DIR --output NAME --config FILE`.
 @Command(
@@ -56,12 +52,8 @@ import picocli.CommandLine.Spec;
             "Storage drops the batches that it already has. If the node had several endpoints, each gets only its"
                     + " own batches. A restore that was interrupted continues if it is called again with the same"
                     + " options. An OTLP backend stores again what it already has."
-        },
-        mixinStandardHelpOptions = true)
-final class ArchiveRestoreCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec;
-
+        })
+final class ArchiveRestoreCommand extends Subcommand {
     @Mixin
     private ArchiveOptions archiveOptions = new ArchiveOptions();
 
@@ -123,7 +115,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         ArchiveSelection selection =
                 archiveOptions.selection(nanos("--from", from, Long.MIN_VALUE), nanos("--to", to, Long.MAX_VALUE));
         Optional<OutputConfig> output = outputOptions.read(spec, archiveOptions.isBucket(), "--gaps", "--all-rows");
-        try (ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, "restoring", Unit.ROWS)) {
+        try (ProgressBar bar = openBar("restoring", Unit.ROWS)) {
             ResendReport report = new ResendReport(ResendReport.Source.ARCHIVE, spec.commandLine(), Optional.of(bar));
             Optional<Request> request = output.map(config -> new Request(config, selection, allRows, gaps));
             boolean hasEverything;
@@ -178,7 +170,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
             Path answers = stateOr(usualState(reader, address.toString()));
             Counts counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
             shares.forEach((node, share) -> share.leftOut()
-                    .forEach(line -> spec.commandLine().getOut().println("left out of " + node.name() + ": " + line)));
+                    .forEach(line -> say("left out of " + node.name() + ": " + line)));
             report.printSum(counts, true);
             return counts.complete() && shares.values().stream().noneMatch(RestoreShare::hasLeftOutUnknown);
         }
@@ -218,9 +210,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
             throw CommandException.usage(restore.directory() + " does not exist, so no gaps are known: give the data"
                     + " directory of a node that has had this output");
         }
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(plan(request, restore.gaps()));
-        out.flush();
+        say(plan(request, restore.gaps()));
         Target target = OutputOptions.target(request.output(), request.selection());
         OutputRestore.Result result;
         try {
@@ -229,9 +219,9 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         } finally {
             report.printRows(request.output());
         }
-        result.stayingGaps().forEach(line -> spec.commandLine().getErr().println("gap stays: " + line));
+        result.stayingGaps().forEach(line -> tell("gap stays: " + line));
         if (restore.gaps() > 0) {
-            out.println("gaps: " + result.filledGaps() + " of " + restore.gaps() + " filled");
+            say("gaps: " + result.filledGaps() + " of " + restore.gaps() + " filled");
         }
         return result.isComplete();
     }
@@ -260,7 +250,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         BatchSource source = new ArchiveRestore(reader, selection, share, Target.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
         Counts counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
-        share.leftOut().forEach(line -> spec.commandLine().getOut().println("left out: " + line));
+        share.leftOut().forEach(line -> say("left out: " + line));
         report.printSum(counts, true);
         return counts.complete() && !share.hasLeftOutUnknown();
     }
@@ -273,21 +263,12 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private void warn(String line) {
-        spec.commandLine().getErr().println("openwit: warning: " + line);
-    }
-
     private RestoreShare share(EndpointHistory recorded, FlightEndpoint to) throws CommandException {
-        try {
-            EndpointHistory history = recorded;
-            if (assumed != null) {
-                history = history.assuming(
-                        Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList());
-            }
-            return RestoreShare.of(history, name(), to, this::warn);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
-        }
+        EndpointHistory history = checked(() -> assumed == null
+                ? recorded
+                : recorded.assuming(
+                        Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList()));
+        return checked(() -> RestoreShare.of(history, name(), to, this::warn));
     }
 
     private Optional<String> name() {
@@ -295,11 +276,7 @@ final class ArchiveRestoreCommand implements Callable<Integer> {
     }
 
     private HandoffConfig config() throws CommandException {
-        try {
-            return flight.to(FlightEndpoint.parse(endpoint.substring(endpoint.indexOf('=') + 1)), 1);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
-        }
+        return flight.to(checked(() -> FlightEndpoint.parse(endpoint.substring(endpoint.indexOf('=') + 1))), 1);
     }
 
     private static long nanos(String option, @Nullable String text, long absent) throws CommandException {

@@ -38,8 +38,7 @@ import picocli.CommandLine.Parameters;
             "Copies the data directory of a running or stopped node on this machine. A later run copies only what is"
                     + " new.",
             "A node starts from a copy of DIR with every row that was acknowledged before the backup began."
-        },
-        mixinStandardHelpOptions = true)
+        })
 final class BackupCommand extends Subcommand {
     /// Limits the files of the node that are open at once. Each takes about 1 KiB of the heap.
     private static final int MAX_OPEN_FILES = 50_000;
@@ -71,7 +70,7 @@ final class BackupCommand extends Subcommand {
     public Integer call() throws CommandException, ConfigException {
         String failed = verifies ? "the backup cannot be checked: " : "the backup has failed: ";
         String verb = verifies ? "checking" : "copying";
-        try (ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, verb, Unit.BYTES)) {
+        try (ProgressBar bar = openBar(verb, Unit.BYTES)) {
             return verifies ? verify(bar) : copy(bar);
         } catch (BackupRefusedException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
@@ -88,8 +87,8 @@ final class BackupCommand extends Subcommand {
     private int copy(ProgressBar bar) throws IOException, ConfigException {
         Backup.Options options = new Backup.Options(acceptsDamage, maxOpenFiles(), bar::show);
         Backup.Summary done = new Backup(new FileDisk(), clocks, options).run(dataDirectory(), directory);
-        done.damages().forEach(damage -> err().println("damaged in the node, and so in the backup: " + damage));
-        out().println("backup as of " + done.began() + " is complete: " + done.files() + " files, "
+        done.damages().forEach(damage -> tell("damaged in the node, and so in the backup: " + damage));
+        say("backup as of " + done.began() + " is complete: " + done.files() + " files, "
                 + done.bytesCopied() + " bytes copied, " + done.bytesKept() + " bytes kept");
         return ExitCode.DONE;
     }
@@ -97,8 +96,8 @@ final class BackupCommand extends Subcommand {
     private int verify(ProgressBar bar) throws IOException {
         bar.expect(() -> bytesIn(directory.resolve(".").toFile()));
         BackupCheck check = BackupCheck.of(new FileDisk(), directory, bar::show);
-        check.damages().forEach(damage -> err().println("damaged: " + damage));
-        out().println("backup as of " + check.began() + ": " + check.files() + " files, " + check.bytes() + " bytes, "
+        check.damages().forEach(damage -> tell("damaged: " + damage));
+        say("backup as of " + check.began() + ": " + check.files() + " files, " + check.bytes() + " bytes, "
                 + (check.damages().isEmpty()
                         ? "every checksum is right"
                         : check.damages().size() + " damaged; delete those files, and run the backup again"));

@@ -21,14 +21,9 @@ final class BatchCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        BatchId batch;
-        try {
-            batch = BatchId.parse(id);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
-        }
+        BatchId batch = checked(() -> BatchId.parse(id));
         // The page is read as a map, so that the fields of a newer node are printed too.
-        print("", admin.get("/api/batches/" + batch, Map.class), spec.commandLine().getOut());
+        print("", admin.get("/api/batches/" + batch, Map.class), out());
         return ExitCode.DONE;
     }
 

@@ -10,6 +10,7 @@ import io.openwit.base.process.JvmFlags;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
+import io.openwit.cli.bench.Benchmark.Setup;
 import io.openwit.cli.bench.DecodeBench;
 import io.openwit.cli.bench.KafkaBench;
 import io.openwit.cli.bench.PipelineBench;
@@ -17,7 +18,6 @@ import io.openwit.cli.bench.SteadyLoad;
 import io.openwit.cli.bench.TenantsBench;
 import io.openwit.cli.bench.WalBench;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +35,6 @@ import picocli.CommandLine.ParameterException;
             "Measures OpenWit on this machine, and prints the machine's own limits and the targets beside the results.",
             "Without a command it runs decode, wal and pipeline in the working directory, one after the other."
         },
-        mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "[COMMAND]",
         subcommands = {
             BenchCommand.Wal.class,
@@ -63,7 +62,6 @@ final class BenchCommand extends Subcommand {
     }
 
     /// One benchmark: its option `--seconds`, and its output.
-    @Command(mixinStandardHelpOptions = true)
     abstract static class Bench extends Subcommand {
         @Option(names = "--seconds", paramLabel = "N",
                 description = "Seconds of each measurement, 1 to " + MAX_SECONDS + ". Default: ${DEFAULT-VALUE}")
@@ -81,9 +79,7 @@ final class BenchCommand extends Subcommand {
         }
 
         final void progress(String what) {
-            PrintWriter err = err();
-            err.println("bench: " + what + " ...");
-            err.flush();
+            tell("bench: " + what + " ...");
         }
 
         final void print(BenchTable table) {
@@ -102,8 +98,7 @@ final class BenchCommand extends Subcommand {
         }
 
         /// Measures, and prints the tables.
-        abstract void measure(BenchDirectory directory, Duration time)
-                throws CommandException, ConfigException, IOException, InterruptedException;
+        abstract void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException;
 
         /// Removes the directory at the end, even if a signal stops the benchmark.
         @Override
@@ -114,7 +109,7 @@ final class BenchCommand extends Subcommand {
             try (StopSignal signal = StopSignal.listen(STOP_LIMIT);
                     BenchDirectory directory = BenchDirectory.below(dir)) {
                 try {
-                    measure(directory, time);
+                    measure(new Setup(directory, time, this::progress));
                 } finally {
                     signal.beginCleaning();
                 }
@@ -147,15 +142,9 @@ final class BenchCommand extends Subcommand {
         }
 
         @Override
-        void measure(BenchDirectory directory, Duration time)
-                throws CommandException, ConfigException, IOException, InterruptedException {
-            long backlogBytes;
-            try {
-                backlogBytes = ValueType.bytes(backlog);
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage("--backlog: " + e.getMessage(), e);
-            }
-            print(new WalBench(directory, new SystemClocks(), time, this::progress).run(backlogBytes));
+        void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
+            long backlogBytes = checked("--backlog: ", () -> ValueType.bytes(backlog));
+            print(new WalBench(setup).run(backlogBytes));
         }
     }
 
@@ -217,16 +206,15 @@ final class BenchCommand extends Subcommand {
         }
 
         @Override
-        void measure(BenchDirectory directory, Duration time)
-                throws CommandException, ConfigException, IOException, InterruptedException {
-            Duration sustained = checked(this::sustained);
+        void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
+            Duration sustained = sustained();
             SteadyLoad steady = checked(() -> new SteadyLoad(Rate.rowsPerSecond(rate), tenants));
             if (querySeconds < 0) {
                 throw CommandException.usage("--query-every must be 0 or more, not " + querySeconds);
             }
             Optional<Duration> queryInterval =
                     querySeconds == 0 ? Optional.empty() : Optional.of(Duration.ofSeconds(querySeconds));
-            try (PipelineBench bench = new PipelineBench(directory, sets, time, this::progress)) {
+            try (PipelineBench bench = new PipelineBench(setup, sets)) {
                 print(bench.run());
                 if (!sustained.isZero()) {
                     print(bench.sustain(sustained, steady, queryInterval));
@@ -234,16 +222,11 @@ final class BenchCommand extends Subcommand {
             }
         }
 
-        private Duration sustained() {
-            Duration length;
-            try {
-                length = ValueType.duration(sustain);
-            } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("--sustain: " + e.getMessage(), e);
-            }
+        private Duration sustained() throws CommandException {
+            Duration length = checked("--sustain: ", () -> ValueType.duration(sustain));
             boolean fits = length.compareTo(MIN_SUSTAIN) >= 0 && length.compareTo(MAX_SUSTAIN) <= 0;
             if (!fits && !length.isZero()) {
-                throw new IllegalArgumentException("--sustain must be 1s to 1h, or 0s, not " + sustain);
+                throw CommandException.usage("--sustain must be 1s to 1h, or 0s, not " + sustain);
             }
             return length;
         }
@@ -262,9 +245,8 @@ final class BenchCommand extends Subcommand {
         }
 
         @Override
-        void measure(BenchDirectory directory, Duration time)
-                throws CommandException, ConfigException, IOException, InterruptedException {
-            try (TenantsBench bench = new TenantsBench(Main.class, directory, time, this::progress)) {
+        void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
+            try (TenantsBench bench = new TenantsBench(setup, Main.class)) {
                 print(bench.run());
             }
         }
@@ -289,10 +271,9 @@ final class BenchCommand extends Subcommand {
         }
 
         @Override
-        void measure(BenchDirectory directory, Duration time)
-                throws CommandException, ConfigException, IOException, InterruptedException {
-            directory.require(BYTES);
-            print(new KafkaBench(Main.class, directory, time, this::progress).run());
+        void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
+            setup.directory().require(BYTES);
+            print(new KafkaBench(setup, Main.class).run());
         }
     }
 }

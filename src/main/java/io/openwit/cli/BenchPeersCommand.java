@@ -2,7 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.bench.BenchDirectory;
+import io.openwit.cli.bench.Benchmark.Setup;
 import io.openwit.cli.bench.Contender;
 import io.openwit.cli.bench.LoadShape;
 import io.openwit.cli.bench.PeersBench;
@@ -86,10 +86,10 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     }
 
     @Override
-    void measure(BenchDirectory directory, Duration time) throws CommandException, IOException, InterruptedException {
+    void measure(Setup setup) throws CommandException, IOException, InterruptedException {
         Optional<Contender> peer = peer();
         PeersPlan plan = checked(() -> new PeersPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
-                Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), time));
+                Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
@@ -100,7 +100,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         if (prepare.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor() != 0) {
             progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
         }
-        PeersReport report = new PeersBench(plan, script, directory, this::progress).run();
+        PeersReport report = new PeersBench(setup, plan, script).run();
         out().print(report.markdown());
         out().flush();
         if (chart != null) {

@@ -21,7 +21,7 @@ final class ClusterCommand extends AdminCommand {
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
         ClusterPage.Members page = admin.get(PATH, ClusterPage.Members.class);
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         out.printf(FORM, "node", "roles", "state", "used", "waiting", "share", "admin address");
         for (ClusterPage.Shown member : page.members()) {
             out.printf(

@@ -24,26 +24,23 @@ final class ConfigCommand extends CommandGroup {
     /// `config check FILE`.
     @Command(
             name = "check",
-            description = "Prints every mistake with its line and the nearest known key. Exit code 2 if there is one.",
-            mixinStandardHelpOptions = true)
+            description = "Prints every mistake with its line and the nearest known key. Exit code 2 if there is one.")
     static final class Check extends Subcommand {
         @Parameters(paramLabel = "FILE", description = "A configuration in YAML.")
         private Path file;
 
         @Override
         public Integer call() {
-            var out = out();
-            var err = err();
             try {
                 Config config = ConfigRules.read(Optional.of(file), Overrides.ofProcess(List.of()), System::getenv);
-                ConfigRules.warnings(config, Instant.now()).forEach(err::println);
+                ConfigRules.warnings(config, Instant.now()).forEach(this::tell);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
                         .count();
-                out.println(file + ": no mistakes, " + written + " keys");
+                say(file + ": no mistakes, " + written + " keys");
                 return ExitCode.DONE;
             } catch (ConfigException e) {
-                e.mistakes().forEach(err::println);
+                e.mistakes().forEach(this::tell);
                 return ExitCode.USAGE;
             }
         }
@@ -52,8 +49,7 @@ final class ConfigCommand extends CommandGroup {
     /// `config show [--config FILE]`.
     @Command(
             name = "show",
-            description = "Prints all effective values, and where each was set. Secrets are masked.",
-            mixinStandardHelpOptions = true)
+            description = "Prints all effective values, and where each was set. Secrets are masked.")
     static final class Show extends Subcommand {
         private static final int ORIGIN_COLUMN = 72;
 
@@ -67,7 +63,7 @@ final class ConfigCommand extends CommandGroup {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);
                 String gap = " ".repeat(Math.max(2, ORIGIN_COLUMN - line.length()));
-                out().println(line + gap + "# " + setting.origin());
+                say(line + gap + "# " + setting.origin());
             }
             return ExitCode.DONE;
         }

@@ -59,7 +59,7 @@ final class DeadletterCommand extends CommandGroup {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            PrintWriter out = spec.commandLine().getOut();
+            PrintWriter out = out();
             List<?> letters =
                     admin.get(narrowed(PATH + "?limit=" + limit, '&'), LetterPages.Listing.class).deadLetters();
             if (letters.isEmpty()) {
@@ -121,7 +121,7 @@ final class DeadletterCommand extends CommandGroup {
         int run(AdminClient admin) throws CommandException, InterruptedException {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
             Redriven result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, Redriven.class);
-            result.reasons().forEach(spec.commandLine().getErr()::println);
+            result.reasons().forEach(err()::println);
             say(result.stored() + " stored, " + result.refused() + " refused");
             // A `partial_success` leaves no letter, but a reason.
             return result.refused() == 0 && result.reasons().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;

@@ -14,7 +14,6 @@ import io.openwit.cli.demo.DemoLake;
 import io.openwit.cli.demo.ShopTraffic;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -37,8 +36,7 @@ import picocli.CommandLine.ParameterException;
             "Runs a whole node on loopback, in a temporary directory, and sends logs, traces and metrics through its"
                     + " gRPC and HTTP doors, some of them twice.",
             "Prints a report and three queries. Exit code 0 only if nothing is lost and nothing is stored twice."
-        },
-        mixinStandardHelpOptions = true)
+        })
 final class DemoCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(DemoCommand.class.getName());
     private static final int MAX_SECONDS = 3600;
@@ -83,13 +81,8 @@ final class DemoCommand extends Subcommand {
         Logger.getLogger("io.openwit").setLevel(LOG.isLoggable(Level.FINE) ? Level.FINE : Level.WARNING);
         Path directory = Files.createTempDirectory("openwit-demo-");
         try (StopSignal signal = StopSignal.listen(STOP_LIMIT)) {
-            try {
-                if (!kafka) {
-                    return run(directory, null, signal);
-                }
-                try (BrokerProcess broker = startBroker(directory.resolve("broker"))) {
-                    return run(directory, broker, signal);
-                }
+            try (BrokerProcess broker = kafka ? startBroker(directory.resolve("broker")) : null) {
+                return run(directory, broker, signal);
             } finally {
                 signal.beginCleaning();
                 cleanUp(directory);
@@ -98,9 +91,7 @@ final class DemoCommand extends Subcommand {
     }
 
     private BrokerProcess startBroker(Path directory) throws IOException, InterruptedException {
-        PrintWriter out = out();
-        out.println("starting a Kafka broker …");
-        out.flush();
+        say("starting a Kafka broker …");
         return new BrokerProcess(Files.createDirectory(directory), "");
     }
 
@@ -149,23 +140,20 @@ final class DemoCommand extends Subcommand {
     }
 
     private void serve(NodeRuntime node) {
-        PrintWriter out = out();
         String url = "http://" + node.doors().get("admin");
-        out.println("\nthe node keeps running with light traffic; Ctrl-C ends it");
-        out.println("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
-        out.println("console: " + url + "/");
-        out.flush();
+        say("\nthe node keeps running with light traffic; Ctrl-C ends it");
+        say("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
+        say("console: " + url + "/");
         try (ShopTraffic traffic = new ShopTraffic(node.doors(), new SystemClocks())) {
             traffic.run();
         } catch (InterruptedException _) {
-            out.println("stopping …");
-            out.flush();
+            say("stopping …");
         }
     }
 
     private void cleanUp(Path directory) throws IOException {
         if (keep) {
-            out().println("kept: " + directory);
+            say("kept: " + directory);
             return;
         }
         BenchDirectory.remove(directory);

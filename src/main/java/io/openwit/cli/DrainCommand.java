@@ -8,7 +8,6 @@ import io.openwit.admin.console.flow.NodesPage;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.client.Polling;
 import io.openwit.cli.terminal.ProgressBar;
@@ -56,7 +55,7 @@ class DrainCommand extends AdminCommand {
 
     @Override
     final int run(AdminClient admin) throws CommandException, InterruptedException {
-        try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "draining", Unit.ROWS)) {
+        try (ProgressBar bar = openBar("draining", Unit.ROWS)) {
             String chosen = node == null ? "" : node;
             Members first = admin.post(ClusterCommand.PATH + (drains() ? "/drain" : "/undrain"), chosen, Members.class);
             String name = chosen.isEmpty() ? String.valueOf(first.node()) : chosen;

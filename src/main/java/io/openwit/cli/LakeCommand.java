@@ -3,7 +3,6 @@ package io.openwit.cli;
 import io.openwit.admin.api.ImportPages.State;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.client.Polling;
 import io.openwit.cli.terminal.ProgressBar;
@@ -42,7 +41,7 @@ final class LakeCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             State page = admin.post(PATH, "", State.class);
-            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "importing", Unit.BYTES)) {
+            try (ProgressBar bar = openBar("importing", Unit.BYTES)) {
                 page = POLLING.until(
                         page, () -> admin.get(PATH + "/state", State.class), (seen, looks) -> isOver(seen, looks, bar));
             }
@@ -79,7 +78,7 @@ final class LakeCommand extends CommandGroup {
             if (page.failure() instanceof String failure) {
                 faults.add("the import is not complete: " + failure);
             }
-            faults.forEach(spec.commandLine().getErr()::println);
+            faults.forEach(err()::println);
             if (!faults.isEmpty()) {
                 return ExitCode.FAILED;
             }

@@ -6,7 +6,7 @@ import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.bench.BenchLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -14,17 +14,13 @@ import io.openwit.cli.load.LoadProgress;
 import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,8 +33,7 @@ import picocli.CommandLine.Option;
         description = {
             "Sends OTLP with unique rows, and records which of them were acknowledged.",
             "Exit code 0 if every row was acknowledged."
-        },
-        mixinStandardHelpOptions = true)
+        })
 final class LoadCommand extends Subcommand {
     private static final Duration PROGRESS = Duration.ofSeconds(1);
 
@@ -105,23 +100,19 @@ final class LoadCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, InterruptedException {
-        SecureRandom random = new SecureRandom();
-        LoadOptions options = options(random.nextLong());
-        PrintWriter text = out();
         CountDownLatch reported = new CountDownLatch(1);
         LoadReport report;
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-                LoadRun run = new LoadRun(options, new SystemClocks(), threads, random)) {
+        try (BenchLoad load = start()) {
+            LoadRun run = load.run();
             // Ctrl-C ends the run early, but the report is printed anyway.
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("load-stop").unstarted(() -> stop(run, reported)));
-            run.start();
             while (!run.await(PROGRESS)) {
                 showProgress(run.progress());
             }
             report = run.report();
-            text.print(report.text());
-            text.flush();
+            out().print(report.text());
+            out().flush();
             write(report);
         } finally {
             reported.countDown();
@@ -140,7 +131,7 @@ final class LoadCommand extends Subcommand {
         }
     }
 
-    private LoadOptions options(long seed) throws CommandException {
+    private BenchLoad start() throws CommandException {
         try {
             int scheme = target.indexOf("://");
             Protocol chosen =
@@ -152,12 +143,11 @@ final class LoadCommand extends Subcommand {
                     .rowsPerSecond(Rate.rowsPerSecond(rate))
                     .duration(ValueType.duration(duration))
                     .duplicates(duplicates)
-                    .tls(tls.read())
-                    .seed(seed);
+                    .tls(tls.read());
             if (token != null) {
                 options.token(token);
             }
-            return options.build();
+            return new BenchLoad(options);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }

@@ -47,8 +47,7 @@ import picocli.CommandLine.Option;
             "Shows what the gateway would store of a request. Nothing is written.",
             "Reads OTLP in JSON, or log lines, from standard input. Prints the rows that would be stored as OTLP JSON, and"
                     + " on standard error what was mended or rejected, and which outputs the rows would reach."
-        },
-        mixinStandardHelpOptions = true)
+        })
 final class NormalizeCommand extends Subcommand {
     /// The member with which an OTLP request begins.
     private static final Pattern FIRST_MEMBER =

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,9 +20,8 @@ import picocli.CommandLine.Option;
         description = {
             "Makes the AOT cache, with which a node starts sooner and reaches its speed sooner.",
             "Does nothing if the cache is up to date. A clone and the demo make it by themselves."
-        },
-        mixinStandardHelpOptions = true)
-final class PrepareCommand implements Callable<Integer> {
+        })
+final class PrepareCommand extends Subcommand {
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
     private static final String QUERY = "select service_name, count(*) from logs group by 1 limit 1";
 

@@ -41,7 +41,7 @@ final class QueryCommand extends AdminCommand {
         boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !StandardStream.OUTPUT.isTerminal();
         OutputStream out = isExact ? System.out : TerminalText.filtered(System.out);
         admin.query(sql, format.name().toLowerCase(Locale.ROOT), out)
-                .ifPresent(warning -> spec.commandLine().getErr().println("openwit: warning: " + warning));
+                .ifPresent(this::warn);
         return ExitCode.DONE;
     }
 }

@@ -45,8 +45,7 @@ import picocli.CommandLine.Option;
             "Runs a node. Prints one line when its doors are open: ready grpc=HOST:PORT http=… bulk=… flight=… admin=…",
             "SIGTERM stops it in order, with exit code 0, or 143 in the first moments of its JVM.",
             "SIGHUP makes it read its tokens, rules, certificates and files of headers again."
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class RunCommand extends Subcommand {
     private static final Logger LOG = Logger.getLogger(RunCommand.class.getName());
 
@@ -87,7 +86,7 @@ public final class RunCommand extends Subcommand {
     @Option(names = "--print-heap", hidden = true)
     private boolean printHeap;
 
-    /// The training of the AOT cache inherits the environment of a node, whose settings are not meant for it.
+    /// The training of the AOT cache inherits the user's environment, whose settings are not meant for it.
     @Option(names = "--ignore-environment", hidden = true)
     private boolean ignoresEnvironment;
 
@@ -96,7 +95,7 @@ public final class RunCommand extends Subcommand {
         JvmFlags.check();
         if (printHeap) {
             MemoryPlan plan = plan();
-            out().println(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
+            say(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
         if (HeapRestart.isProvisional()) {
@@ -125,8 +124,7 @@ public final class RunCommand extends Subcommand {
             NodeRuntime node = new NodeRuntime(config, ExitCode::poisoned);
             try {
                 node.start();
-                out().println(node.readyLine());
-                out().flush();
+                say(node.readyLine());
                 mentionMissingCache(config);
                 signal.await();
             } catch (ForeignWalException | BackupRefusedException e) {

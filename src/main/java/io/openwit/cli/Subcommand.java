@@ -1,13 +1,17 @@
 package io.openwit.cli;
 
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.terminal.ProgressBar;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /// A command that prints, and returns an exit code.
+@Command(mixinStandardHelpOptions = true)
 abstract class Subcommand implements Callable<Integer> {
     @Spec
     CommandSpec spec;
@@ -20,12 +24,37 @@ abstract class Subcommand implements Callable<Integer> {
         return spec.commandLine().getErr();
     }
 
+    /// Prints a line at once.
+    final void say(String line) {
+        out().println(line);
+        out().flush();
+    }
+
+    /// Prints a line on standard error at once.
+    final void tell(String line) {
+        err().println(line);
+        err().flush();
+    }
+
+    final void warn(String line) {
+        tell("openwit: warning: " + line);
+    }
+
+    final ProgressBar openBar(String verb, ProgressBar.Unit unit) {
+        return ProgressBar.open(spec.commandLine(), new SystemClocks(), verb, unit);
+    }
+
     /// Reads the value of an option. An [IllegalArgumentException] is bad usage, and its message is for the user.
     static <T> T checked(Supplier<T> value) throws CommandException {
+        return checked("", value);
+    }
+
+    /// @param prefix stands before the message
+    static <T> T checked(String prefix, Supplier<T> value) throws CommandException {
         try {
             return value.get();
         } catch (IllegalArgumentException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+            throw CommandException.usage(prefix + e.getMessage(), e);
         }
     }
 }

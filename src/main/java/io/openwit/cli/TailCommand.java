@@ -78,13 +78,13 @@ final class TailCommand extends AdminCommand {
             try {
                 TailPage.Rows page = admin.get(path, TailPage.Rows.class);
                 if (!failure.isEmpty()) {
-                    tell("the node answers again");
+                    tell("openwit: the node answers again");
                 }
                 return page;
             } catch (CommandException e) {
                 if (!failure.equals(e.getMessage())) {
                     failure = String.valueOf(e.getMessage());
-                    tell("trying again: " + failure);
+                    tell("openwit: trying again: " + failure);
                 }
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
             }
@@ -95,16 +95,14 @@ final class TailCommand extends AdminCommand {
     private void print(TailPage.Rows page) {
         long skipped = page.skippedRows();
         if (page.skippedUncounted()) {
-            tell(skipped == 0 ? "rows may have been skipped" : "skipped at least " + NormalizeCommand.rows(skipped));
+            tell(skipped == 0
+                    ? "openwit: rows may have been skipped"
+                    : "openwit: skipped at least " + NormalizeCommand.rows(skipped));
         } else if (skipped > 0) {
-            tell("skipped " + NormalizeCommand.rows(skipped));
+            tell("openwit: skipped " + NormalizeCommand.rows(skipped));
         }
         StringBuilder lines = new StringBuilder();
         page.rows().forEach(row -> lines.append(format.line(row)).append('\n'));
         System.out.writeBytes(lines.toString().getBytes(UTF_8));
-    }
-
-    private void tell(String line) {
-        spec.commandLine().getErr().println("openwit: " + line);
     }
 }

@@ -25,8 +25,7 @@ final class TokenCommand extends CommandGroup {
             description = {
                 "Prints a new token, and below it the line for the tokens file.",
                 "The file holds only the token's hash, so keep the token."
-            },
-            mixinStandardHelpOptions = true)
+            })
     static final class Create extends Subcommand {
         private static final int TOKEN_BYTES = 32;
         private static final int NAME_BYTES = 4;
@@ -56,9 +55,8 @@ final class TokenCommand extends CommandGroup {
             byte[] name = new byte[NAME_BYTES];
             random.nextBytes(name);
             String token = "owt_" + Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
-            var out = out();
-            out.println(token);
-            out.println(line(owner + "-" + HexFormat.of().formatHex(name), token, owner, allowed));
+            say(token);
+            say(line(owner + "-" + HexFormat.of().formatHex(name), token, owner, allowed));
             return ExitCode.DONE;
         }
 

@@ -36,8 +36,8 @@ final class TopCommand extends AdminCommand {
         // A wrong address or token ends the command here, before it takes over the terminal.
         List<String> first = TopScreen.read(admin);
         if (once || !StandardStream.OUTPUT.isTerminal() || "dumb".equals(System.getenv("TERM"))) {
-            first.forEach(spec.commandLine().getOut()::println);
-            spec.commandLine().getOut().flush();
+            first.forEach(out()::println);
+            out().flush();
             return ExitCode.DONE;
         }
         try (StopSignal signal = StopSignal.listen(STOP_LIMIT)) {

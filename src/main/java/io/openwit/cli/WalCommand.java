@@ -7,7 +7,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.TerminalText;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
@@ -28,13 +27,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /// `wal ls`, `wal verify`, `wal dump` and `wal replay`.
 @Command(
@@ -48,11 +44,7 @@ import picocli.CommandLine.Spec;
         })
 final class WalCommand extends CommandGroup {
     /// A command that reads the WAL of a directory.
-    @Command(mixinStandardHelpOptions = true)
-    abstract static class Reading implements Callable<Integer> {
-        @Spec
-        CommandSpec spec;
-
+    abstract static class Reading extends Subcommand {
         @Parameters(paramLabel = "DIR", description = "The data directory of a node, or its subdirectory wal.")
         String source;
 
@@ -85,9 +77,13 @@ final class WalCommand extends CommandGroup {
             if (report.segments().isEmpty() && report.whole()) {
                 throw noWal();
             }
-            WalCommand.print(report, spec.commandLine().getOut());
-            report.damages().forEach(damage -> tell(damage, spec.commandLine().getErr()));
+            WalCommand.print(report, out());
+            report.damages().forEach(this::tellDamage);
             return report.whole() ? ExitCode.DONE : ExitCode.FAILED;
+        }
+
+        final void tellDamage(Damage damage) {
+            tell("damaged: " + WalReplay.lineOf(damage));
         }
 
         final CommandException noWal() {
@@ -106,7 +102,7 @@ final class WalCommand extends CommandGroup {
             Report report = wal.list();
             int exitCode = print(report);
             long end = report.segments().stream().mapToLong(SegmentReport::end).max().orElse(0);
-            followers.forEach((name, position) -> spec.commandLine().getOut().println("follower " + name + ": "
+            followers.forEach((name, position) -> out().println("follower " + name + ": "
                     + position.map(at -> "position " + at.bytes() + ", " + Math.max(0, end - at.bytes())
                             + " bytes before the end").orElse("its position is damaged")));
             return exitCode;
@@ -119,13 +115,13 @@ final class WalCommand extends CommandGroup {
         @Override
         int read(WalVerifier wal) throws CommandException, IOException {
             Report report;
-            try (ProgressBar bar = ProgressBar.open(spec.commandLine(), new SystemClocks(), "verifying", Unit.BYTES)) {
+            try (ProgressBar bar = openBar("verifying", Unit.BYTES)) {
                 bar.expect(wal::fileBytes);
                 report = new WalVerifier(bar.countingReads(new FileDisk()), directory()).verify();
             }
             int exitCode = print(report);
             if (exitCode == ExitCode.DONE) {
-                spec.commandLine().getOut().println("every checksum is right");
+                out().println("every checksum is right");
             }
             return exitCode;
         }
@@ -174,7 +170,7 @@ final class WalCommand extends CommandGroup {
             // Not the command line's writer, because JSON is UTF-8 whatever the character set of the terminal.
             OutputStream out = TerminalText.filtered(
                     new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUT_BYTES));
-            WalDump dump = new WalDump(selection, out, damage -> tell(damage, spec.commandLine().getErr()));
+            WalDump dump = new WalDump(selection, out, this::tellDamage);
             Optional<WalPosition> oldest = wal.read(new WalPosition(from), new WalPosition(to), dump);
             try {
                 out.flush();
@@ -203,18 +199,10 @@ final class WalCommand extends CommandGroup {
             if (from < 0 || to < from || limit < 0) {
                 throw CommandException.usage("--from and --limit must be 0 or more, and --to must not be below --from");
             }
-            try {
-                return new WalDump.Selection(
-                        Optional.ofNullable(tenant).map(TenantId::new), Optional.ofNullable(signal),
-                        Optional.ofNullable(batch).map(BatchId::parse), limit, duplicates);
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage(String.valueOf(e.getMessage()), e);
-            }
+            return checked(() -> new WalDump.Selection(
+                    Optional.ofNullable(tenant).map(TenantId::new), Optional.ofNullable(signal),
+                    Optional.ofNullable(batch).map(BatchId::parse), limit, duplicates));
         }
-    }
-
-    private static void tell(Damage damage, PrintWriter err) {
-        err.println("damaged: " + WalReplay.lineOf(damage));
     }
 
     private static void print(Report report, PrintWriter out) {

@@ -123,9 +123,7 @@ public final class WalDump implements BatchReader {
     /// Escapes nothing, because none of these names can have a character that JSON escapes.
     private void line(StoredBatch batch, int row, boolean hasContent) {
         lines++;
-        long nanos = batch.arrivalNanos();
-        long second = 1_000_000_000L;
-        Instant arrival = Instant.ofEpochSecond(Math.floorDiv(nanos, second), Math.floorMod(nanos, second));
+        Instant arrival = Instant.ofEpochSecond(0, batch.arrivalNanos());
         String line = "{\"batch_id\":\"" + batch.id() + "\",\"position\":" + batch.position() + ",\"tenant\":\""
                 + batch.header().tenant() + "\",\"signal\":\"" + batch.header().signal().label() + "\",\"arrival\":\""
                 + ARRIVAL.format(arrival) + "\",\"row\":" + row + ",\"duplicate\":" + batch.duplicate(row)

@@ -135,7 +135,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             warnOfRepeats(output.get());
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
-            spec.commandLine().getOut().println(NO_HANDOFF);
+            say(NO_HANDOFF);
             isComplete = owed.isEmpty();
         } else {
             isComplete = send(copy.toStorage(storage), output, before, report).complete();
@@ -163,7 +163,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         if (output.isPresent()) {
             isComplete = toOutput(wal, recipients, output.get()) && !withLetters.contains(output.get().name());
         } else if (recipients.hasOnlyOutputs()) {
-            spec.commandLine().getOut().println(NO_HANDOFF);
+            say(NO_HANDOFF);
             isComplete = owed.isEmpty() && withLetters.isEmpty();
         } else {
             WalReplay replay = WalReplay.toStorage(disk, wal, storage);
@@ -171,7 +171,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 try {
                     to.checked();
                 } catch (IOException e) {
-                    throw CommandException.failed("--token-file: " + e.getMessage(), e);
+                    throw CommandException.failed("--token-file cannot be used: " + e.getMessage(), e);
                 }
             }
             isComplete = fromDirectory(replay, output, storage) && !withLetters.contains(STORAGE);
@@ -186,9 +186,9 @@ final class WalReplayCommand extends WalCommand.Reading {
         requireAmong(recipients.outputs(), output);
         OutputDirectory files = recipients.directory(name);
         if (!recipients.hasPosition(name)) {
-            tell("openwit: warning: the output's position is missing or damaged, so it gets all that the WAL has");
+            warn("the output's position is missing or damaged, so it gets all that the WAL has");
         } else if (output.isOtlp() && !disk.exists(files.path())) {
-            tell("openwit: warning: " + files.path() + " is missing, so rows that the backend has taken may be sent"
+            warn(files.path() + " is missing, so rows that the backend has taken may be sent"
                     + " again");
         }
         warnOfRepeats(output);
@@ -208,7 +208,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output, Map<Destination, Target> storage)
             throws CommandException, IOException, InterruptedException {
         try (AnsweredBatches before = answeredBefore(output, storage);
-                ProgressBar bar = ProgressBar.open(spec.commandLine(), clocks, "replaying", Unit.BYTES)) {
+                ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
             Counts counts = send(replay, output, before, report);
@@ -274,7 +274,7 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     private void warnOfRepeats(OutputConfig output) {
         if (output.isOtlp()) {
-            spec.commandLine().getOut().println("sending to output " + output.name() + " (" + output.address()
+            say("sending to output " + output.name() + " (" + output.address()
                     + "), which stores the rows again if the replay is repeated or the node starts again");
         }
     }
@@ -294,15 +294,11 @@ final class WalReplayCommand extends WalCommand.Reading {
         Map<Destination, Target> targets = new LinkedHashMap<>();
         Set<String> names = new HashSet<>();
         for (String text : endpoints) {
-            try {
-                Destination to = Destination.parse(text);
-                if (!names.add(to.name())) {
-                    throw CommandException.usage("--endpoint: two endpoints have the name " + to.name());
-                }
-                targets.put(to, Target.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
-            } catch (IllegalArgumentException e) {
-                throw CommandException.usage("--endpoint: " + e.getMessage(), e);
+            Destination to = checked("--endpoint: ", () -> Destination.parse(text));
+            if (!names.add(to.name())) {
+                throw CommandException.usage("--endpoint: two endpoints have the name " + to.name());
             }
+            targets.put(to, Target.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
         }
         return targets;
     }
@@ -317,14 +313,10 @@ final class WalReplayCommand extends WalCommand.Reading {
                 .orElseGet(() -> storage.keySet().stream().map(Destination::toString).collect(Collectors.joining(" ")));
         try {
             AnsweredBatches before = AnsweredBatches.open(disk, state, to);
-            ResendReport.printResumed(before, spec.commandLine().getOut());
+            ResendReport.printResumed(before, out());
             return before;
         } catch (IOException e) {
             throw CommandException.failed("--state: " + e.getMessage(), e);
         }
-    }
-
-    private void tell(String line) {
-        spec.commandLine().getErr().println(line);
     }
 }

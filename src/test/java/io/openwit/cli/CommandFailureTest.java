@@ -59,7 +59,7 @@ final class CommandFailureTest {
         int code = run("wal", "replay", data.toString(), "--endpoint=grpc://" + address, "--token-file=" + token);
 
         assertThat(code).isEqualTo(ExitCode.FAILED);
-        assertThat(failure).startsWith("--token-file: ").contains(token.toString()).doesNotContain("WAL");
+        assertThat(failure).isEqualTo("--token-file cannot be used: " + token);
     }
 
     /// Leaves the log and the temporary directory of this process as they are.

@@ -17,7 +17,9 @@ public sealed interface Contender {
     /// A counter of stored rows on a page `/metrics`.
     record RowCounter(int port, String metric) {}
 
-    String name();
+    default String name() {
+        return getClass().getSimpleName();
+    }
 
     /// Writes the configuration, if the program needs a file, and returns the command.
     ///
@@ -25,7 +27,9 @@ public sealed interface Contender {
     List<String> prepare(Path directory, Ports ports) throws IOException;
 
     /// Where the program counts the rows that it has stored. Empty if it sends them to the sink.
-    Optional<RowCounter> storedRows(Ports ports);
+    default Optional<RowCounter> storedRows(Ports ports) {
+        return Optional.empty();
+    }
 
     /// The path before `/v1/logs`.
     default String pathPrefix() {
@@ -56,11 +60,6 @@ public sealed interface Contender {
                 handoff:
                   enabled: false
                 """;
-
-        @Override
-        public String name() {
-            return "OpenWit";
-        }
 
         @Override
         public List<String> prepare(Path directory, Ports ports) throws IOException {
@@ -153,11 +152,6 @@ public sealed interface Contender {
                 """;
 
         @Override
-        public String name() {
-            return "Collector";
-        }
-
-        @Override
         public List<String> prepare(Path directory, Ports ports) throws IOException {
             Path file = Files.writeString(
                     directory.resolve("collector.yaml"),
@@ -169,20 +163,10 @@ public sealed interface Contender {
             Path more = Files.writeString(directory.resolve("queue.yaml"), BenchTable.format(FILE_QUEUE, queue));
             return List.of(program.toString(), "--config=" + file, "--config=" + more);
         }
-
-        @Override
-        public Optional<RowCounter> storedRows(Ports ports) {
-            return Optional.empty();
-        }
     }
 
     /// A single VictoriaLogs with its defaults. It takes only logs, and only over HTTP.
     record VictoriaLogs(Path program) implements Contender {
-        @Override
-        public String name() {
-            return "VictoriaLogs";
-        }
-
         @Override
         public List<String> prepare(Path directory, Ports ports) {
             return List.of(

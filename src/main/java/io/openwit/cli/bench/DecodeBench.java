@@ -7,8 +7,22 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.RowSchema;
+import io.openwit.wire.otlp.rules.RowSchema.Declared;
+import io.openwit.wire.otlp.rules.RowSchema.Type;
+import io.openwit.wire.otlp.rules.RowSchema.Unknown;
+import io.openwit.wire.otlp.rules.SeenKey;
+import io.openwit.wire.otlp.rules.SeenKeys;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// The benchmark of `bench decode`.
@@ -17,6 +31,10 @@ public final class DecodeBench {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final double ROWS = REQUESTS * ROWS_PER_REQUEST;
 
+    /// Number of declared attributes, and of renamed ones.
+    private static final int RULES = 20;
+
+    private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private final Clocks clocks;
     private final Duration time;
     private final Consumer<String> progress;
@@ -49,7 +67,6 @@ public final class DecodeBench {
         BenchBatches.Decoder decoder = new BenchBatches.Decoder(signal);
         Runnable read = () -> decoder.read(requests);
         nanosPerRow(read);
-        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();
         long batches = counted;
         double reading = nanosPerRow(read);
@@ -65,7 +82,7 @@ public final class DecodeBench {
                 format("<= %,.0f ns", target),
                 reading <= target);
         table.add("  allocated", format("%.2f B a row", allocated), "<= 1 B", allocated <= 1);
-        double rules = new RulesBench(clocks, time.multipliedBy(2)).nanosPerRow(signal, requests, ROWS);
+        double rules = nanosOfRules(signal, requests);
         table.add(
                 "  more with 20 declared and 20 renamed attributes",
                 format("%.0f ns of CPU time a row", rules),
@@ -88,5 +105,64 @@ public final class DecodeBench {
         }
         counted += batches;
         return (now - began) / ROWS / batches;
+    }
+
+    /// Measures what the operator's rules add to the CPU time of a row. Readers with and without rules take turns,
+    /// because the speed of a shared machine changes from second to second.
+    ///
+    /// @param requests of the load generator
+    private double nanosOfRules(Signal signal, byte[][] requests) {
+        SeenKeys seen = new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS));
+        BenchBatches.Decoder plain = new BenchBatches.Decoder(signal, RowRules.NONE, seen);
+        read(plain, requests);
+        SeenKeys seenRuled = new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS));
+        BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules(seen.keys()), seenRuled);
+        long plainNanos = 0;
+        long ruledNanos = 0;
+        int rounds = 0;
+        long began = clocks.monotonicNanos();
+        for (boolean isWarm = false; clocks.monotonicNanos() - began < 2 * time.toNanos();) {
+            if (!isWarm && clocks.monotonicNanos() - began > time.toNanos()) {
+                isWarm = true;
+                plainNanos = 0;
+                ruledNanos = 0;
+                rounds = 0;
+            }
+            plainNanos += read(plain, requests);
+            ruledNanos += read(ruled, requests);
+            rounds++;
+        }
+        if (ruled.rejected() > 0) {
+            throw new IllegalStateException("the rules reject " + ruled.rejected() + " rows of the generator");
+        }
+        return (ruledNanos - plainNanos) / ROWS / rounds;
+    }
+
+    /// @return the CPU time
+    private long read(BenchBatches.Decoder decoder, byte[][] requests) {
+        long before = threads.getCurrentThreadCpuTime();
+        decoder.read(requests);
+        return threads.getCurrentThreadCpuTime() - before;
+    }
+
+    /// Declares and renames all attributes that the rows have, and others up to [#RULES].
+    private static RowRules rules(List<SeenKey> keys) {
+        Map<String, Declared> declared = new HashMap<>();
+        Map<String, String> rename = new HashMap<>();
+        for (SeenKey key : keys) {
+            if (key.types().size() == 1 && declared.size() < RULES) {
+                Type type = Type.valueOf(key.firstType().toUpperCase(Locale.ROOT));
+                declared.put(key.name(), new Declared(type, false, List.of()));
+                rename.put(key.name(), "renamed." + key.name());
+            }
+        }
+        for (int i = 0; declared.size() < RULES; i++) {
+            declared.put("other." + i, new Declared(Type.STRING, false, List.of()));
+            rename.put("other." + i, "renamed.other." + i);
+        }
+        return new RowRules(
+                Optional.of(new RowSchema(declared, Unknown.KEEP)),
+                false,
+                new Normalisation(List.of(), List.of(), rename, Normalisation.KeyCase.KEEP));
     }
 }

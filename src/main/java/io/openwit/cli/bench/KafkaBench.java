@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The benchmark of `bench kafka`: the cost of a row for a node that gets it over HTTP, or from a topic through one of
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Only the node runs in this process while it is measured. The topics are filled before, and the load over HTTP comes
 /// from another process. The endpoint answers every batch and forgets it. Each door has a new node in each round, and
 /// the cheapest round counts, because other processes and the compiler can only add to the cost.
-public final class KafkaBench {
+public final class KafkaBench extends Benchmark {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private static final int ROWS_PER_REQUEST = 1_000;
@@ -51,9 +50,6 @@ public final class KafkaBench {
     private static final long LOOK_MILLIS = 50;
 
     private final Class<?> program;
-    private final BenchDirectory directory;
-    private final Duration time;
-    private final Consumer<String> progress;
 
     private enum Door {
         HTTP("OTLP/HTTP"),
@@ -94,23 +90,20 @@ public final class KafkaBench {
         }
     }
 
-    /// @param time of the load over HTTP
     /// @param program the class with the command `load`
-    public KafkaBench(Class<?> program, BenchDirectory directory, Duration time, Consumer<String> progress) {
+    public KafkaBench(Setup setup, Class<?> program) {
+        super(setup);
         this.program = program;
-        this.directory = directory;
-        this.time = time;
-        this.progress = progress;
     }
 
     public BenchTable run() throws CommandException, ConfigException, IOException, InterruptedException {
-        progress.accept("starting a Kafka broker");
+        progress("starting a Kafka broker");
         Map<Door, Reading> costs = new EnumMap<>(Door.class);
         try (BrokerProcess broker = new BrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
                 AnsweringEndpoint storage = new AnsweringEndpoint()) {
             for (int round = 1; round <= ROUNDS; round++) {
                 for (Door door : Door.values()) {
-                    progress.accept(door.label + ", round " + round + " of " + ROUNDS);
+                    progress(door.label + ", round " + round + " of " + ROUNDS);
                     Reading cost = measure(door, round, broker, storage);
                     costs.merge(door, cost,
                             (one, other) -> one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);

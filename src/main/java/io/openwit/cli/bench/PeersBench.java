@@ -11,12 +11,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// The benchmark of `bench peers`: OpenWit and another program get the same loads, in rounds that alternate. Each round
 /// has a new process. The load generator and the sink run in this process, so their CPU time does not count.
-public final class PeersBench {
+public final class PeersBench extends Benchmark {
     private static final Duration REHEARSAL = Duration.ofSeconds(3);
     private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
@@ -25,8 +24,6 @@ public final class PeersBench {
 
     private final PeersPlan plan;
     private final Path script;
-    private final BenchDirectory directory;
-    private final Consumer<String> progress;
 
     private record Entry(Contender contender, PeerFigures figures) {
         Entry(Contender contender) {
@@ -35,11 +32,10 @@ public final class PeersBench {
     }
 
     /// @param script see [#findScript]
-    public PeersBench(PeersPlan plan, Path script, BenchDirectory directory, Consumer<String> progress) {
+    public PeersBench(Setup setup, PeersPlan plan, Path script) {
+        super(setup);
         this.plan = plan;
         this.script = script;
-        this.directory = directory;
-        this.progress = progress;
     }
 
     /// Finds the script `openwit` that belongs to the running jar, in a package or in a clone.
@@ -63,7 +59,7 @@ public final class PeersBench {
             }
             for (int round = 1; round <= plan.rounds(); round++) {
                 for (Entry entry : entries) {
-                    progress.accept("round " + round + " of " + plan.rounds() + ": " + entry.contender().name());
+                    progress("round " + round + " of " + plan.rounds() + ": " + entry.contender().name());
                     measure(entry.contender(), sink, entry.figures());
                 }
             }
@@ -75,7 +71,7 @@ public final class PeersBench {
     /// Warms up the load generator, the sink and the page cache with a process whose figures do not count.
     private void rehearse(Contender contender, AnsweringEndpoint sink)
             throws CommandException, IOException, InterruptedException {
-        progress.accept("warming up the load generator with " + contender.name());
+        progress("warming up the load generator with " + contender.name());
         try (ContenderProcess process = start(contender, sink)) {
             process.awaitDoor(plan.protocol());
             new ShapeMeter(process, plan, sink::rows, STALL_LIMIT).measure(LoadShape.LARGE, REHEARSAL);
@@ -93,7 +89,7 @@ public final class PeersBench {
                 }
                 Sample sample = meter.measure(shape, plan.time());
                 figures.add(shape, sample);
-                progress.accept(format("  %-7s %s us a row, %s rows/s, p99 %s ms", shape.label(),
+                progress(format("  %-7s %s us a row, %s rows/s, p99 %s ms", shape.label(),
                         number(sample.cpuMicros()), number(sample.rowsPerSecond()), number(sample.p99Millis())));
             }
         }

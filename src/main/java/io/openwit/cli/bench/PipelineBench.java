@@ -14,11 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
-import java.util.function.Consumer;
 
 /// The benchmark of `bench pipeline`: a whole node, first with as much load as it takes, and then with a load that it
 /// should sustain.
-public final class PipelineBench implements AutoCloseable {
+public final class PipelineBench extends Benchmark implements AutoCloseable {
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int CONNECTIONS = 8;
 
@@ -37,18 +36,11 @@ public final class PipelineBench implements AutoCloseable {
     /// always has work.
     private static final int MAX_FILES_BEHIND = 4;
 
-    private final BenchDirectory directory;
     private final WholeNode node;
-    private final Duration time;
-    private final Consumer<String> progress;
 
     /// @param settings of the node, as `KEY=VALUE`
-    public PipelineBench(
-            BenchDirectory directory, List<String> settings, Duration time, Consumer<String> progress)
-            throws ConfigException {
-        this.directory = directory;
-        this.time = time;
-        this.progress = progress;
+    public PipelineBench(Setup setup, List<String> settings) throws ConfigException {
+        super(setup);
         node = new WholeNode(directory.resolve("node"), settings);
     }
 
@@ -56,16 +48,16 @@ public final class PipelineBench implements AutoCloseable {
         BenchTable table = new BenchTable(format(
                 "a whole node and its load in one process; logs, %,d per request, %d connections", ROWS_PER_REQUEST,
                 CONNECTIONS));
-        progress.accept("starting a node");
+        progress("starting a node");
         node.start();
         for (Protocol protocol : List.of(Protocol.HTTP, Protocol.GRPC)) {
             String door = protocol.label();
-            progress.accept("warming up, " + door);
+            progress("warming up, " + door);
             load(protocol);
             node.awaitFollowers();
-            progress.accept("load over " + door);
+            progress("load over " + door);
             LoadReport report = load(protocol);
-            progress.accept("storage");
+            progress("storage");
             Duration behind = node.awaitFollowers();
             double rows = report.total().rowsAcknowledged();
             String name = "OTLP/" + (protocol == Protocol.HTTP ? "HTTP" : "gRPC");
@@ -95,7 +87,7 @@ public final class PipelineBench implements AutoCloseable {
     /// @param queryInterval from one query to the next; empty for no queries
     public BenchTable sustain(Duration length, SteadyLoad steady, Optional<Duration> queryInterval)
             throws IOException, InterruptedException {
-        progress.accept("load for " + length.toSeconds() + " s, with storage");
+        progress("load for " + length.toSeconds() + " s, with storage");
         if (queryInterval.isEmpty()) {
             return sustain(length, steady);
         }
@@ -152,7 +144,7 @@ public final class PipelineBench implements AutoCloseable {
     /// Stops the node. If storage is behind, the node first gives it the usual time to catch up.
     @Override
     public void close() {
-        progress.accept("stopping the node");
+        progress("stopping the node");
         node.close();
     }
 }

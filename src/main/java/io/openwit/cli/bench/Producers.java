@@ -7,11 +7,11 @@ import io.openwit.base.model.Outcome;
 import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LatencyHistogram;
 import java.time.Duration;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
@@ -53,7 +53,7 @@ public final class Producers {
         LongAdder sent = new LongAdder();
         LongAdder bytes = new LongAdder();
         LongAdder refused = new LongAdder();
-        ConcurrentLinkedQueue<Outcome> refusals = new ConcurrentLinkedQueue<>();
+        AtomicReference<String> firstRefusal = new AtomicReference<>("");
         long began = clocks.monotonicNanos();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
@@ -70,14 +70,12 @@ public final class Producers {
                         Outcome outcome = node.consume(batch);
                         while (!(outcome instanceof Outcome.Accepted)) {
                             refused.increment();
-                            if (refusals.isEmpty()) {
-                                refusals.add(outcome);
-                            }
+                            firstRefusal.compareAndSet("", outcome.toString());
                             if (!(outcome instanceof Outcome.Throttled)
                                     || clocks.monotonicNanos() - began >= time.toNanos()) {
                                 return;
                             }
-                            pause();
+                            LockSupport.parkNanos(REFUSED_PAUSE.toNanos());
                             outcome = node.consume(batch);
                         }
                         now = clocks.monotonicNanos();
@@ -95,17 +93,6 @@ public final class Producers {
             threads.shutdownNow();
         }
         long nanos = clocks.monotonicNanos() - began;
-        Outcome first = refusals.peek();
-        return new Result(
-                sent.sum(),
-                bytes.sum(),
-                refused.sum(),
-                first == null ? "" : first.toString(),
-                nanos,
-                latencies.snapshot());
-    }
-
-    private static void pause() {
-        LockSupport.parkNanos(REFUSED_PAUSE.toNanos());
+        return new Result(sent.sum(), bytes.sum(), refused.sum(), firstRefusal.toString(), nanos, latencies.snapshot());
     }
 }

@@ -5,7 +5,6 @@ import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.WalNode.Behind;
@@ -15,11 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// Measures how long a node takes to start when its WAL has a backlog that no follower has read.
-final class StartTimes {
+final class StartTimes extends Benchmark {
     private static final int REQUESTS_PER_BATCH = 8;
     private static final int ROWS_PER_REQUEST = 1_000;
     private static final int PRODUCERS = 4;
@@ -28,17 +26,11 @@ final class StartTimes {
     private static final double MAX_START_SECONDS = 2;
     private static final double MIN_SCAN_BYTES_PER_SECOND = 2e9;
 
-    private final BenchDirectory directory;
-    private final Clocks clocks;
-    private final Consumer<String> progress;
-
     /// @param bytesRead of the WAL's files
     private record Start(double seconds, long bytesRead) {}
 
-    StartTimes(BenchDirectory directory, Clocks clocks, Consumer<String> progress) {
-        this.directory = directory;
-        this.clocks = clocks;
-        this.progress = progress;
+    StartTimes(Setup setup) {
+        super(setup);
     }
 
     /// @param wantedBytes of the WAL; the backlog is smaller if the volume has less room, and the table says so
@@ -47,10 +39,10 @@ final class StartTimes {
         directory.require(4 * WalNode.SEGMENT_BYTES);
         Path path = directory.resolve("start");
         String size = format("%.1f GB", bytes / 1e9);
-        progress.accept("a backlog of " + size);
+        progress("a backlog of " + size);
         build(path, bytes);
-        long logBytes = bytesOf(path.resolve("wal"), ".wal");
-        progress.accept("starts with a backlog");
+        long logBytes = files(path.resolve("wal"), ".wal").stream().mapToLong(file -> file.toFile().length()).sum();
+        progress("starts with a backlog");
         Start killed = start(path);
         Start again = start(path);
         for (Path heads : files(path.resolve("wal"), ".heads")) {
@@ -70,7 +62,7 @@ final class StartTimes {
                 text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9),
                 ">= 2 GB/s",
                 perSecond >= MIN_SCAN_BYTES_PER_SECOND);
-        progress.accept("every checksum of the backlog");
+        progress("every checksum of the backlog");
         long began = clocks.monotonicNanos();
         boolean whole = new WalVerifier(new FileDisk(), path).verify().whole();
         double seconds = (clocks.monotonicNanos() - began) / 1e9;
@@ -100,14 +92,6 @@ final class StartTimes {
 
     private static String text(Start start) {
         return format("%.2f s, %,d MiB read", start.seconds, start.bytesRead >> 20);
-    }
-
-    private static long bytesOf(Path directory, String suffix) throws IOException {
-        long bytes = 0;
-        for (Path file : files(directory, suffix)) {
-            bytes += Files.size(file);
-        }
-        return bytes;
     }
 
     private static List<Path> files(Path directory, String suffix) throws IOException {

@@ -18,14 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /// The benchmark of `bench tenants`: what a tenant with a steady rate notices while another one sends as much as it
 /// can. Both have tokens and no quota.
 ///
 /// Design note: the flood comes from a process of its own, and the steady load runs on platform threads. On virtual
 /// threads it would wait for the node's own work on the flood, which no client of a real node does.
-public final class TenantsBench implements AutoCloseable {
+public final class TenantsBench extends Benchmark implements AutoCloseable {
     private static final String STEADY = "steady";
     private static final String FLOOD = "flood";
     private static final Signal STEADY_SIGNAL = Signal.TRACES;
@@ -46,8 +45,6 @@ public final class TenantsBench implements AutoCloseable {
 
     private final Class<?> program;
     private final WholeNode node;
-    private final Duration time;
-    private final Consumer<String> progress;
 
     /// What the steady tenant got in one measurement.
     ///
@@ -58,11 +55,9 @@ public final class TenantsBench implements AutoCloseable {
             LoadReport steady, double storedPerSecond, List<Long> untilStored, double floodRowsPerSecond) {}
 
     /// @param program the class with the command `load`
-    public TenantsBench(Class<?> program, BenchDirectory directory, Duration time, Consumer<String> progress)
-            throws ConfigException, IOException {
+    public TenantsBench(Setup setup, Class<?> program) throws ConfigException, IOException {
+        super(setup);
         this.program = program;
-        this.time = time;
-        this.progress = progress;
         Path tokens = Files.writeString(
                 directory.resolve("tokens.yaml"), "tokens:\n" + entry(STEADY) + entry(FLOOD));
         node = new WholeNode(
@@ -76,15 +71,15 @@ public final class TenantsBench implements AutoCloseable {
     }
 
     public BenchTable run() throws CommandException, IOException, InterruptedException {
-        progress.accept("starting a node");
+        progress("starting a node");
         node.start();
-        progress.accept("warming up");
+        progress("warming up");
         measure(true);
         node.awaitFollowers();
-        progress.accept("one tenant alone");
+        progress("one tenant alone");
         Result alone = measure(false);
         node.awaitFollowers();
-        progress.accept("the same during a flood");
+        progress("the same during a flood");
         Result flooded = measure(true);
         BenchTable table = new BenchTable(format(
                 "a tenant sends %,d spans/s over gRPC, %d per request; no quotas",
@@ -119,14 +114,6 @@ public final class TenantsBench implements AutoCloseable {
                 "  until in SQL, p50, p99",
                 format(
                         "%,d ms, %,d ms", quantile(result.untilStored, 0.5), quantile(result.untilStored, 0.99)));
-    }
-
-    private static long quantile(List<Long> values, double share) {
-        return values.stream()
-                .sorted()
-                .skip((long) (share * (values.size() - 1)))
-                .findFirst()
-                .orElse(0L);
     }
 
     private Result measure(boolean withFlood) throws CommandException, IOException, InterruptedException {

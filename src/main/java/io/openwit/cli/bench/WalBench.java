@@ -4,7 +4,6 @@ import static io.openwit.cli.bench.BenchTable.format;
 import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.model.Batch;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
@@ -14,11 +13,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
-public final class WalBench {
+public final class WalBench extends Benchmark {
     private static final long GIB = 1L << 30;
     private static final int PRODUCERS = 512;
     private static final int SMALL_BATCH_BYTES = 1 << 10;
@@ -34,33 +32,24 @@ public final class WalBench {
 
     private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
 
-    private final BenchDirectory directory;
-    private final Clocks clocks;
-    private final Duration time;
-    private final Consumer<String> progress;
     private final List<Allocation> allocations = new ArrayList<>();
 
     /// Heap allocations of the WAL writer's thread.
     private record Allocation(String what, double bytesPerBatch) {}
 
-    /// @param time of each measurement
-    /// @param progress receives the name of each measurement when it starts
-    public WalBench(BenchDirectory directory, Clocks clocks, Duration time, Consumer<String> progress) {
-        this.directory = directory;
-        this.clocks = clocks;
-        this.time = time;
-        this.progress = progress;
+    public WalBench(Setup setup) {
+        super(setup);
     }
 
     /// @param backlogBytes of the WAL that a start finds; 0 skips the starts
     public BenchTable run(long backlogBytes) throws IOException, InterruptedException, CommandException {
         BenchTable table = new BenchTable("short-term WAL and archive, below " + directory.path().getParent());
-        new WriterRates(directory, clocks, time, progress).run(table);
+        new WriterRates(setup).run(table);
         smallBatches(table);
         tenants(table);
         amounts(table);
         if (backlogBytes > 0) {
-            new StartTimes(directory, clocks, progress).run(table, backlogBytes);
+            new StartTimes(setup).run(table, backlogBytes);
         }
         for (Allocation allocation : allocations) {
             table.add(
@@ -74,7 +63,7 @@ public final class WalBench {
 
     /// Measures many callers with small batches. The WAL writer groups the batches that arrive while it forces.
     private void smallBatches(BenchTable table) throws IOException, InterruptedException, CommandException {
-        progress.accept(PRODUCERS + " producers of 1 KiB");
+        progress(PRODUCERS + " producers of 1 KiB");
         directory.require(4 * GIB);
         Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
         int groupBytes;
@@ -118,7 +107,7 @@ public final class WalBench {
 
     /// Measures small requests of many tenants, which the gateway cannot combine into batches.
     private void tenants(BenchTable table) throws IOException, InterruptedException, CommandException {
-        progress.accept(TENANT_ROWS + "-row requests of " + TENANTS + " tenants");
+        progress(TENANT_ROWS + "-row requests of " + TENANTS + " tenants");
         directory.require(4 * GIB);
         Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
         List<TenantId> names =
@@ -155,7 +144,7 @@ public final class WalBench {
         List<String> perSignal = new ArrayList<>();
         double prewritten = 0;
         for (Signal signal : Signal.values()) {
-            progress.accept("both WALs, " + signal.label());
+            progress("both WALs, " + signal.label());
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
             try (WalNode node = WalNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {

@@ -4,22 +4,19 @@ import static io.openwit.cli.bench.BenchTable.format;
 import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.model.Batch;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.WalNode.Behind;
 import io.openwit.cli.load.Latency;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.Consumer;
 
 /// Measures the WAL writer with groups of 1 MiB, with recycled segments and without, beside the speed of the disk.
 ///
 /// Design note: machines are noisy. So the three measurements take turns, and each turn gives its own ratio.
-final class WriterRates {
+final class WriterRates extends Benchmark {
     private static final int ROUNDS = 3;
     private static final long GIB = 1L << 30;
     private static final long LOG_BYTES = 3 * GIB;
@@ -36,16 +33,8 @@ final class WriterRates {
     /// With two producers one batch is forced while the other waits, so each group has one batch.
     private static final int PRODUCERS = 2;
 
-    private final BenchDirectory directory;
-    private final Clocks clocks;
-    private final Duration time;
-    private final Consumer<String> progress;
-
-    WriterRates(BenchDirectory directory, Clocks clocks, Duration time, Consumer<String> progress) {
-        this.directory = directory;
-        this.clocks = clocks;
-        this.time = time;
-        this.progress = progress;
+    WriterRates(Setup setup) {
+        super(setup);
     }
 
     void run(BenchTable table) throws IOException, InterruptedException, CommandException {
@@ -67,12 +56,12 @@ final class WriterRates {
                         WalNode.open(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false, clocks);
                 WalNode judging =
                         WalNode.open(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true, clocks)) {
-            progress.accept("warming up");
+            progress("warming up");
             limit.measure(DiskLimit.MAX_BLOCK_BYTES, time);
             producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
             judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
             for (int round = 1; round <= ROUNDS; round++) {
-                progress.accept("groups of 1 MiB, round " + round + " of " + ROUNDS);
+                progress("groups of 1 MiB, round " + round + " of " + ROUNDS);
                 double most = limit.measure(DiskLimit.MAX_BLOCK_BYTES, time).bytesPerSecond();
                 long forces = normal.disk().appends.sum();
                 Producers.Result result = producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
@@ -87,7 +76,7 @@ final class WriterRates {
                 backlogRates.add(backlog);
                 ofNormal.add(backlog / result.bytesPerSecond());
             }
-            progress.accept("single forces");
+            progress("single forces");
             DiskLimit.Result single = limit.measure(DiskLimit.PAGE_BYTES, time);
             small = single.force();
             smallForces = single.forcesPerSecond();
@@ -101,14 +90,15 @@ final class WriterRates {
         table.add(
                 "WAL writer, 1 MiB groups",
                 rate(rates) + format(", %,.0f KiB per force", groupBytes / 1024));
-        table.add("  against the disk", share(ofLimit), ">= 70 %", median(ofLimit) >= 0.7);
+        table.add("  against the disk", share(ofLimit), ">= 70 %", quantile(ofLimit, 0.5) >= 0.7);
         table.add(
                 format("  with %,d rows per group checked for duplicates", ROWS),
                 rate(judgedRates)
                         + format(
-                                ", %,.1f M rows/s", median(judgedRates) / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6));
+                                ", %,.1f M rows/s",
+                                quantile(judgedRates, 0.5) / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6));
         table.add("WAL writer with a backlog, nothing recycled", rate(backlogRates));
-        table.add("  against its normal rate", share(ofNormal), ">= 60 %", median(ofNormal) >= 0.6);
+        table.add("  against its normal rate", share(ofNormal), ">= 60 %", quantile(ofNormal, 0.5) >= 0.6);
     }
 
     private double backlog(Producers producers, Batch large)
@@ -124,21 +114,15 @@ final class WriterRates {
         return result.bytesPerSecond();
     }
 
-    private static double median(List<Double> values) {
-        List<Double> sorted = new ArrayList<>(values);
-        Collections.sort(sorted);
-        return sorted.get(sorted.size() / 2);
-    }
-
     private static String rate(List<Double> values) {
         return format(
                 "%,.0f MB/s (%,.0f to %,.0f)",
-                median(values) / 1e6, Collections.min(values) / 1e6, Collections.max(values) / 1e6);
+                quantile(values, 0.5) / 1e6, Collections.min(values) / 1e6, Collections.max(values) / 1e6);
     }
 
     private static String share(List<Double> values) {
         return format(
                 "%.0f %% (%.0f to %.0f)",
-                median(values) * 100, Collections.min(values) * 100, Collections.max(values) * 100);
+                quantile(values, 0.5) * 100, Collections.min(values) * 100, Collections.max(values) * 100);
     }
 }

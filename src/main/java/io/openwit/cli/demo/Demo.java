@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.bench.BenchLoad;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
@@ -17,7 +18,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -25,8 +25,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -179,28 +177,20 @@ public final class Demo {
     /// @param isShown whether the progress is printed
     private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown)
             throws InterruptedException {
-        SecureRandom random = new SecureRandom();
         Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
         targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));
         targets.put(Protocol.HTTP, String.valueOf(node.doors().get("http")));
         if (broker != null) {
             targets.put(Protocol.KAFKA, broker.address());
         }
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<LoadRun> runs = targets.entrySet().stream()
-                    .map(target -> new LoadRun(
-                            amount.apply(load(target.getKey(), target.getValue(), random.nextLong())).build(),
-                            clocks,
-                            threads,
-                            random))
-                    .toList();
-            try {
-                runs.forEach(LoadRun::start);
-                watch(runs, isShown);
-                return runs.stream().map(LoadRun::report).toList();
-            } finally {
-                runs.forEach(LoadRun::close);
-            }
+        List<BenchLoad> loads = new ArrayList<>();
+        try {
+            targets.forEach((protocol, address) -> loads.add(new BenchLoad(amount.apply(load(protocol, address)))));
+            List<LoadRun> runs = loads.stream().map(BenchLoad::run).toList();
+            watch(runs, isShown);
+            return runs.stream().map(LoadRun::report).toList();
+        } finally {
+            loads.forEach(BenchLoad::close);
         }
     }
 
@@ -224,13 +214,12 @@ public final class Demo {
         }
     }
 
-    private static LoadOptions.Builder load(Protocol protocol, String address, long seed) {
+    private static LoadOptions.Builder load(Protocol protocol, String address) {
         return LoadOptions.to(address, protocol)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(protocol == Protocol.GRPC ? GRPC_CONNECTIONS : OTHER_CONNECTIONS)
                 // Two equal Kafka records are two events, so none is sent twice.
-                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES)
-                .seed(seed);
+                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES);
     }
 
     /// Prints the progress. On a terminal, each line replaces the last one.

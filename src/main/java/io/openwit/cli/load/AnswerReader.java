@@ -10,9 +10,6 @@ import java.util.List;
 
 /// Reads what an OTLP server answers in protobuf: export responses and `google.rpc.Status`. Unknown fields are skipped.
 final class AnswerReader {
-    /// The rows that the server rejected, and why.
-    record PartialSuccess(long rejected, String message) {}
-
     /// @param retryDelayNanos of the first RetryInfo; -1 if there is none
     record Status(String message, long retryDelayNanos) {}
 
@@ -22,12 +19,12 @@ final class AnswerReader {
     /// `{ partial_success = 1 { rejected = 1, error_message = 2 } }`.
     ///
     /// @throws IOException the bytes are not an export response
-    static PartialSuccess exportResponse(byte[] bytes) throws IOException {
+    static Answer.Acknowledged exportResponse(byte[] bytes) throws IOException {
         List<ByteString> parts = UnknownFieldSet.parseFrom(bytes).getField(1).getLengthDelimitedList();
         UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
         List<Long> counts = partial.getField(1).getVarintList();
         List<ByteString> messages = partial.getField(2).getLengthDelimitedList();
-        return new PartialSuccess(
+        return new Answer.Acknowledged(
                 counts.isEmpty() ? 0 : counts.getLast(), messages.isEmpty() ? "" : messages.getLast().toStringUtf8());
     }
 

@@ -81,8 +81,7 @@ public final class GrpcSender implements Sender {
             return answer(e.getStatus(), e.getTrailers());
         }
         try {
-            AnswerReader.PartialSuccess partial = AnswerReader.exportResponse(response);
-            return new Answer.Acknowledged(partial.rejected(), partial.message());
+            return AnswerReader.exportResponse(response);
         } catch (IOException e) {
             return Answer.Again.unanswered("OK with an undecodable response: " + e.getMessage());
         }

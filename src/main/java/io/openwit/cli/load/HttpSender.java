@@ -108,8 +108,7 @@ public final class HttpSender implements Sender {
         int code = response.statusCode();
         if (code / 100 == 2) {
             try {
-                AnswerReader.PartialSuccess partial = AnswerReader.exportResponse(response.body());
-                return new Answer.Acknowledged(partial.rejected(), partial.message());
+                return AnswerReader.exportResponse(response.body());
             } catch (IOException e) {
                 return Answer.Again.unanswered(code + " with an undecodable response: " + e.getMessage());
             }

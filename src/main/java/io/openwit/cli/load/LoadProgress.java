@@ -6,6 +6,5 @@ import java.time.Duration;
 ///
 /// @param elapsed since the run began
 /// @param counts of all signals
-/// @param latency of all requests so far
 /// @param trouble the last retryable failure or refusal; empty if there was none
-public record LoadProgress(Duration elapsed, LoadCounts counts, Latency latency, String trouble) {}
+public record LoadProgress(Duration elapsed, LoadCounts counts, String trouble) {}

@@ -1,5 +1,6 @@
 package io.openwit.cli.load;
 
+import io.openwit.admin.PageJson;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.time.Duration;
@@ -7,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// The report of a run, at its end or before.
 ///
@@ -99,6 +101,55 @@ public record LoadReport(
 
     /// Writes the whole report as one JSON object; ranges are `[first, last]`, both inclusive.
     public void writeJson(Appendable out) throws IOException {
-        new ReportJson(out).write(this);
+        out.append(String.format(Locale.ROOT, """
+                {
+                  "run": %s,
+                  "target": %s,
+                  "protocol": "%s",
+                  "finished": %s,
+                  "started": "%s",
+                  "seconds": %.3f,
+                  "cpu_seconds": %.3f,
+                  "rows_per_second": %.3f,
+                  "latency_ms": {"p50": %.3f, "p99": %.3f, "p99_9": %.3f, "max": %.3f},
+                  "first_refusal": %s,
+                  "last_trouble": %s,
+                  "total": {%s},
+                  "signals": {""",
+                quoted(runId), quoted(target), protocol.label(), finished, started, seconds(elapsed), seconds(cpu),
+                rowsPerSecond(), millis(latency.p50Nanos()), millis(latency.p99Nanos()), millis(latency.p999Nanos()),
+                millis(latency.maxNanos()), quoted(firstRefusal), quoted(lastTrouble), fields(total())));
+        String separator = "\n";
+        for (Map.Entry<Signal, SignalReport> entry : signals.entrySet()) {
+            SignalReport rows = entry.getValue();
+            out.append(separator + "    " + quoted(entry.getKey().label()) + ": {" + fields(rows.counts));
+            writeRanges(out, "acknowledged", rows.acknowledged);
+            writeRanges(out, "partly_acknowledged", rows.partlyAcknowledged);
+            writeRanges(out, "refused", rows.refused);
+            writeRanges(out, "unacknowledged", rows.unacknowledged);
+            out.append('}');
+            separator = ",\n";
+        }
+        out.append("\n  }\n}\n");
+    }
+
+    /// The components of the record give the names of the fields.
+    private static String fields(LoadCounts counts) {
+        return PageJson.compact(counts).replaceAll("[{}]", "").replaceAll("[:,]", "$0 ");
+    }
+
+    /// Writes one range at a time, because hours of load may leave millions.
+    private static void writeRanges(Appendable out, String name, List<RowRange> ranges) throws IOException {
+        out.append(",\n      \"" + name + "\": [");
+        for (int i = 0; i < ranges.size(); i++) {
+            out.append((i == 0 ? "[" : ", [") + ranges.get(i).first() + ", " + ranges.get(i).last() + "]");
+        }
+        out.append(']');
+    }
+
+    private static String quoted(String text) {
+        return text.replace("\\", "\\\\").replace("\"", "\\\"").chars()
+                .mapToObj(c -> (c < ' ' || Character.isSurrogate((char) c) ? "\\u%04x" : "%c").formatted(c))
+                .collect(Collectors.joining("", "\"", "\""));
     }
 }

@@ -211,7 +211,7 @@ public final class LoadRun implements AutoCloseable {
         throwFailure();
         LoadCounts total =
                 tallies.values().stream().map(SignalTally::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
-        return new LoadProgress(elapsed(), total, latencies.snapshot(), lastTrouble());
+        return new LoadProgress(elapsed(), total, lastTrouble());
     }
 
     /// The report so far. It can be taken at any time, and is final when the run has finished.
@@ -229,7 +229,7 @@ public final class LoadRun implements AutoCloseable {
                 options.target().toString(),
                 options.protocol(),
                 over,
-                Instant.ofEpochSecond(startedWallNanos / 1_000_000_000, startedWallNanos % 1_000_000_000),
+                Instant.ofEpochSecond(0, startedWallNanos),
                 elapsed(),
                 Duration.ofNanos((over ? cpuFinished : (long) JvmReadings.cpuNanos()) - cpuStart),
                 latencies.snapshot(),

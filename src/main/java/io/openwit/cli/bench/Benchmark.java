@@ -1,0 +1,34 @@
+package io.openwit.cli.bench;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.SystemClocks;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// A benchmark that writes to a disk.
+public abstract class Benchmark {
+    final Clocks clocks = new SystemClocks();
+    final Setup setup;
+    final BenchDirectory directory;
+    final Duration time;
+
+    /// @param time of each measurement
+    /// @param progress receives the name of each measurement when it starts
+    public record Setup(BenchDirectory directory, Duration time, Consumer<String> progress) {}
+
+    Benchmark(Setup setup) {
+        this.setup = setup;
+        directory = setup.directory;
+        time = setup.time;
+    }
+
+    final void progress(String what) {
+        setup.progress.accept(what);
+    }
+
+    /// @param values not empty
+    static <T extends Comparable<T>> T quantile(List<T> values, double share) {
+        return values.stream().sorted().toList().get((int) (share * (values.size() - 1)));
+    }
+}
