@@ -22,7 +22,7 @@ final class LibraryInput extends InputStream {
 
     /// Remembers its failure, so that a broken connection is not taken for a corrupt body.
     private static final class Body extends FilterInputStream {
-        private @Nullable IOException failure;
+        private @Nullable Exception failure;
 
         Body(InputStream in) {
             super(in);
@@ -38,7 +38,7 @@ final class LibraryInput extends InputStream {
         public int read(byte[] out, int offset, int count) throws IOException {
             try {
                 return in.read(out, offset, count);
-            } catch (IOException e) {
+            } catch (IOException | RuntimeException e) {
                 failure = e;
                 throw e;
             }
@@ -70,10 +70,13 @@ final class LibraryInput extends InputStream {
             read = open.read(out, offset, count);
             goesOn = read < 0 && body.read() >= 0;
         } catch (IOException | RuntimeException e) {
-            // Some libraries answer corrupt input with an unchecked exception.
-            if (body.failure != null) {
-                throw body.failure;
+            if (body.failure instanceof IOException own) {
+                throw own;
             }
+            if (body.failure instanceof RuntimeException own) {
+                throw own;
+            }
+            // Some libraries answer corrupt input with an unchecked exception.
             throw new CorruptBodyException("the body is not valid " + format + ": " + e.getMessage(), e);
         }
         if (goesOn) {
