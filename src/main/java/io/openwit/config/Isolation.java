@@ -30,7 +30,6 @@ public final class Isolation {
         // A storage in this process would otherwise take the batches that are owed to the endpoints.
         boolean hasEndpoints = all.get(HandoffSettings.FLIGHT_ENDPOINT).isPresent()
                 || !all.get(HandoffSettings.FLIGHT_ENDPOINTS).isEmpty();
-        ConfigKey<Boolean> handoff = HandoffSettings.HANDOFF_ENABLED;
-        return hasEndpoints ? inside.with(new Config.Setting<>(handoff.name(), handoff, false, "--isolated")) : inside;
+        return hasEndpoints ? inside.with(HandoffSettings.HANDOFF_ENABLED, false, "--isolated") : inside;
     }
 }

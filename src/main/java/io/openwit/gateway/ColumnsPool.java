@@ -21,18 +21,7 @@ final class ColumnsPool {
     private long idleBytes;
 
     /// Columns, and the memory that they had when they were returned.
-    static final class Pooled {
-        private final Columns columns;
-        private long bytes;
-
-        private Pooled(Columns columns) {
-            this.columns = columns;
-        }
-
-        Columns columns() {
-            return columns;
-        }
-    }
+    private record Pooled(Columns columns, long bytes) {}
 
     /// @param workers number of workers; each has its own pool
     ColumnsPool(int workers) {
@@ -44,19 +33,19 @@ final class ColumnsPool {
 
     /// Returns empty columns. The ones returned last come first, because they are most likely still in the processor's
     /// cache.
-    Pooled take(Signal signal, TenantId tenant) {
+    Columns take(Signal signal, TenantId tenant) {
         Pooled pooled = idle.get(signal.ordinal()).pollLast();
         if (pooled == null) {
-            pooled = new Pooled(Columns.of(signal));
+            pooled = new Pooled(Columns.of(signal), 0);
         } else {
             idleBytes -= pooled.bytes;
         }
         pooled.columns.reset(tenant);
-        return pooled;
+        return pooled.columns;
     }
 
-    void give(Pooled pooled) {
-        pooled.bytes = pooled.columns.heldBytes();
+    void give(Columns columns) {
+        Pooled pooled = new Pooled(columns, columns.heldBytes());
         if (idleBytes + pooled.bytes <= maxIdleBytes) {
             idleBytes += pooled.bytes;
             idle.get(pooled.columns.signal().ordinal()).addLast(pooled);

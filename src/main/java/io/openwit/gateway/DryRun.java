@@ -22,6 +22,7 @@ import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.write.OtlpWriter;
@@ -91,7 +92,7 @@ public final class DryRun {
             TenantRules rules,
             SeenSchemas seen,
             Turns turns) {
-        this.config = config.forOneRequest();
+        this.config = config.forOneRequest(config.maxRequestBytes(), config.reader());
         this.clocks = clocks;
         this.clockSuspect = clockSuspect;
         this.rules = rules;
@@ -106,7 +107,10 @@ public final class DryRun {
 
     /// A dry run that rejects only the rows that no configuration would store.
     public DryRun withoutRules() {
-        return with(config.lenient(MAX_BYTES), TenantRules.NONE);
+        ReaderLimits wide = new ReaderLimits(
+                ReaderLimits.DEFAULT.maxAttributes(), ReaderLimits.DEFAULT.maxValueBytes(), true, Long.MAX_VALUE,
+                Long.MAX_VALUE, ReaderLimits.MAX_ROW_BYTES, ReaderLimits.DEPTH);
+        return with(config.forOneRequest(Math.max(config.maxRequestBytes(), MAX_BYTES), wide), TenantRules.NONE);
     }
 
     /// Notes why rows are rejected, and keeps none of them.
@@ -123,24 +127,11 @@ public final class DryRun {
         }
     }
 
-    /// Tries a request out.
-    ///
-    /// @param body at 0 to `length`; borrowed until this returns
-    public Result run(Caller caller, Signal signal, Encoding encoding, byte[] body, int length) {
-        return run(caller, signal, encoding, body, length, result -> result);
-    }
-
-    /// Tries a request out, and turns the result into an answer.
-    ///
-    /// @param show makes the answer; it runs while no other request does, because that takes much memory too
-    public <T> T run(
-            Caller caller, Signal signal, Encoding encoding, byte[] body, int length, Function<Result, T> show) {
-        return run(caller, signal, encoding, body, length, _ -> {}, show);
-    }
-
     /// Tries a request out, and lets the caller look at the rows that would be stored.
     ///
+    /// @param body at 0 to `length`; borrowed until this returns
     /// @param viewer gets each batch in the order of [Result#stored]; the request may be refused all the same
+    /// @param show makes the answer; it runs while no other request does, because that takes much memory too
     public <T> T run(
             Caller caller,
             Signal signal,

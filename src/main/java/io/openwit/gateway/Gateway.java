@@ -3,6 +3,7 @@ package io.openwit.gateway;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.fairness.FairShares;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
@@ -18,6 +19,7 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.access.AccessHeaders;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Authenticator;
 import io.openwit.gateway.access.Caller;
@@ -123,14 +125,16 @@ public final class Gateway implements AutoCloseable {
         unacknowledged = new UnacknowledgedRequests(clocks, metrics);
         failed = new FailedRequests(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
-        authenticator = new Authenticator(tokens, config.headers());
+        Settings keys = config.keys();
+        authenticator = new Authenticator(tokens, new AccessHeaders(keys));
         Jitter jitter = new Jitter(random);
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
-        permits = new Permits(config.maxBufferBytes(), config.maxBufferRequests(), clocks, metrics, jitter);
-        pool = new BufferPool(config.maxRequestBytes(), config.maxBufferBytes() / POOL_SHARE);
+        long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
+        permits = new Permits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
+        pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
         NodeDelivery delivery = new NodeDelivery(config, routes, pool, clocks, telemetry, jitter, virtualThreads);
         origins = new Origins(incarnation);
-        for (int i = 0; i < config.workers(); i++) {
+        for (int i = 0; i < config.limits().workers(); i++) {
             workers.add(new Worker(
                     config,
                     routes,
@@ -253,7 +257,7 @@ public final class Gateway implements AutoCloseable {
 
     /// Queues a request for a worker and returns immediately.
     ///
-    /// The body is in use until the outcome is known. That takes at most [GatewayConfig#batchTimeout] plus the time for
+    /// The body is in use until the outcome is known. That takes at most the timeout of a batch plus the time for
     /// all attempts to deliver the batches to their nodes.
     public PendingAnswer submit(ExportRequest request) {
         metrics.bytesReceived.labelValues(request.source()).inc(request.body().length());
@@ -279,7 +283,7 @@ public final class Gateway implements AutoCloseable {
         if (quota != null) {
             Throttled overQuota = quotas.take(tenant, quota, request.body().length(), expectedRows, request.source());
             if (overQuota != null) {
-                return new Refused(CompletableFuture.completedFuture(overQuota));
+                return new PendingAnswer(CompletableFuture.completedFuture(overQuota), null);
             }
         }
         RequestName ownName = new RequestName(incarnation, requests.incrementAndGet() << PIECE_BITS);
@@ -295,18 +299,10 @@ public final class Gateway implements AutoCloseable {
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));
         }
-        return isRecord
-                ? pending
-                : new Answered(pending,
-                        pending.outcome().thenCompose(outcome -> failed.answer(request, content, again, outcome)));
-    }
-
-    /// A request whose outcome is followed by further steps.
-    private record Answered(PendingRequest request, CompletableFuture<Outcome> outcome) implements PendingAnswer {
-        @Override
-        public void undelivered() {
-            request.undelivered();
-        }
+        CompletableFuture<Outcome> answer = isRecord
+                ? pending.outcome()
+                : pending.outcome().thenCompose(outcome -> failed.answer(request, content, again, outcome));
+        return new PendingAnswer(answer, identity);
     }
 
     /// Removes the secrets from the value of a refused Kafka record. They are the same for all tenants and signals.
@@ -365,14 +361,6 @@ public final class Gateway implements AutoCloseable {
 
     private PendingAnswer refused(ExportRequest request, String reason, Outcome outcome) {
         metrics.requestRefused(request.source(), request.caller().tenant(), reason);
-        return new Refused(CompletableFuture.completedFuture(outcome));
-    }
-
-    /// The answer to a request of which no row was taken.
-    private record Refused(CompletableFuture<Outcome> outcome) implements PendingAnswer {
-        @Override
-        public void undelivered() {
-            // Nothing was taken, so a retry is not a duplicate.
-        }
+        return new PendingAnswer(CompletableFuture.completedFuture(outcome), null);
     }
 }

@@ -6,17 +6,8 @@ import static io.openwit.base.keys.ValueType.TIB;
 import static io.openwit.base.keys.ValueType.integer;
 import static io.openwit.base.keys.ValueType.size;
 
-import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
-import io.openwit.base.model.RetentionDays;
-import io.openwit.gateway.access.AccessHeaders;
-import io.openwit.gateway.access.AccessSettings;
-import io.openwit.gateway.rules.RuleSettings;
-import io.openwit.gateway.rules.RuleSettings.OnExcess;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 
 /// The keys for the gateway's batches and buffers.
 public final class GatewaySettings {
@@ -42,32 +33,6 @@ public final class GatewaySettings {
     public static final ConfigKey<Long> BUFFER_BYTES = BUFFER.key(
             "processing.buffer.max_size_bytes", size(KIB, TIB), 128 * MIB,
             "bytes of requests that are not answered yet, after decompression; further requests are throttled");
-    private GatewaySettings() {}
 
-    /// The limits of the gateway in this configuration.
-    public static GatewayConfig read(Config config, int maxRequestBytes, RetentionDays retention) {
-        int batchBytes = Math.toIntExact(config.get(BATCH_BYTES));
-        ReaderLimits limits = new ReaderLimits(
-                config.get(RuleSettings.MAX_ATTRIBUTES),
-                Math.toIntExact(config.get(RuleSettings.MAX_VALUE_BYTES)),
-                config.get(RuleSettings.ON_EXCESS) == OnExcess.TRUNCATE,
-                TimeUnit.NANOSECONDS.convert(config.get(RuleSettings.MAX_PAST)),
-                TimeUnit.NANOSECONDS.convert(config.get(RuleSettings.MAX_FUTURE)),
-                batchBytes,
-                ReaderLimits.DEPTH);
-        return new GatewayConfig(
-                config.get(BATCH_SIZE),
-                batchBytes,
-                Duration.ofMillis(config.get(BATCH_TIMEOUT_MS)),
-                config.get(BUFFER_BYTES),
-                config.get(BUFFER_MESSAGES),
-                maxRequestBytes,
-                Runtime.getRuntime().availableProcessors(),
-                GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
-                GatewayConfig.DEFAULT_MAX_OPEN_BYTES,
-                GatewayConfig.DEFAULT_SEND_ATTEMPTS,
-                GatewayConfig.DEFAULT_SEND_BACKOFF,
-                new AccessHeaders(config.get(AccessSettings.TOKEN_HEADER), config.get(AccessSettings.TENANT_HEADER)),
-                limits.withRetention(retention));
-    }
+    private GatewaySettings() {}
 }

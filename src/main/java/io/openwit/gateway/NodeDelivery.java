@@ -31,8 +31,8 @@ import java.util.logging.Logger;
 /// virtual thread, unless a [QueuedConsumer] accepts it at the first attempt. Thread-safe.
 ///
 /// The permits of unanswered requests limit the batches in flight. If a node is unavailable, its batch is offered to
-/// another node, or to the same one again, up to [GatewayConfig#sendAttempts] times in total. The first node may have
-/// the batch although it did not answer; storage drops the second copy, because both have the same origin.
+/// another node, or to the same one again, up to [GatewayConfig.Limits#sendAttempts] times in total. The first node may
+/// have the batch although it did not answer; storage drops the second copy, because both have the same origin.
 ///
 /// A batch that a node refuses for lack of room goes to another node too, within the limits of [DeliveryAttempts].
 final class NodeDelivery {
@@ -60,7 +60,7 @@ final class NodeDelivery {
             Jitter jitter,
             Executor virtualThreads) {
         this.config = config;
-        backoff = new Backoff(config.sendBackoff(), LONGEST_PAUSE);
+        backoff = new Backoff(config.limits().sendBackoff(), LONGEST_PAUSE);
         this.routes = routes;
         this.buffers = buffers;
         this.clocks = clocks;
@@ -72,7 +72,7 @@ final class NodeDelivery {
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
-        DeliveryAttempts attempts = new DeliveryAttempts(key, config.sendAttempts(), refusals, clocks);
+        DeliveryAttempts attempts = new DeliveryAttempts(key, config.limits().sendAttempts(), refusals, clocks);
         Route to;
         try {
             to = attempts.next(routes.get()).orElseThrow();

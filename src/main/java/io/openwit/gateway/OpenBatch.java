@@ -17,7 +17,7 @@ import java.util.Map;
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
 final class OpenBatch {
     private final Key key;
-    private final ColumnsPool.Pooled pooled;
+    private final Columns columns;
     private final long firstNanos;
     private final Timing timing;
     private final List<Part> parts = new ArrayList<>();
@@ -40,9 +40,9 @@ final class OpenBatch {
     record Part(PendingRequest request, int rows) {}
 
     /// @param firstNanos when the first row was read, by the monotonic clock
-    OpenBatch(Key key, ColumnsPool.Pooled pooled, long firstNanos, Timing timing) {
+    OpenBatch(Key key, Columns columns, long firstNanos, Timing timing) {
         this.key = key;
-        this.pooled = pooled;
+        this.columns = columns;
         this.firstNanos = firstNanos;
         this.timing = timing;
     }
@@ -52,11 +52,7 @@ final class OpenBatch {
     }
 
     Columns columns() {
-        return pooled.columns();
-    }
-
-    ColumnsPool.Pooled pooled() {
-        return pooled;
+        return columns;
     }
 
     long firstNanos() {

@@ -14,6 +14,7 @@ import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.Sealer.Codec;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,10 +27,10 @@ import java.util.logging.Logger;
 ///
 /// A batch is closed:
 ///
-/// - at [GatewayConfig#batchRows] rows or [GatewayConfig#batchBytes] of OTLP, after the whole request has been read;
+/// - at [#batchRows] rows or [#batchBytes] of OTLP, after the whole request has been read;
 /// - before a request that would exceed `batchBytes` or that needs its own batch, and after a request with its own
 ///   batch;
-/// - [GatewayConfig#batchTimeout] after its first row;
+/// - [#batchTimeout] after its first row;
 /// - early, if no request of its tenant is waiting and [Gathering] expects none;
 /// - if there are too many open batches, or too many bytes in them: the least recently used batch first.
 ///
@@ -41,7 +42,10 @@ final class OpenBatches {
 
     private static final Logger LOG = Logger.getLogger(OpenBatches.class.getName());
 
-    private final GatewayConfig config;
+    private final GatewayConfig.Limits limits;
+    private final int batchRows;
+    private final long batchBytes;
+    private final Duration batchTimeout;
     private final NodeDelivery delivery;
     private final Clocks clocks;
     private final Origins origins;
@@ -71,11 +75,14 @@ final class OpenBatches {
             Origins origins,
             Clocks clocks,
             Telemetry telemetry) {
-        this.config = config;
+        limits = config.limits();
+        batchRows = config.keys().get(GatewaySettings.BATCH_SIZE);
+        batchBytes = config.keys().get(GatewaySettings.BATCH_BYTES);
+        batchTimeout = Duration.ofMillis(config.keys().get(GatewaySettings.BATCH_TIMEOUT_MS));
         this.delivery = delivery;
         this.origins = origins;
-        pool = new ColumnsPool(config.workers());
-        gathering = new Gathering(config.batchTimeout());
+        pool = new ColumnsPool(limits.workers());
+        gathering = new Gathering(batchTimeout);
         sealer = new Sealer(Codec.LZ4_FRAME, buffers::room);
         this.clocks = clocks;
         this.telemetry = telemetry;
@@ -90,14 +97,14 @@ final class OpenBatches {
     /// @param apart whether the request needs its own batch
     OpenBatch join(Key key, int bytes, boolean apart) {
         OpenBatch batch = open.get(key);
-        if (batch != null && (apart || batch.bytes() + bytes > config.batchBytes())) {
+        if (batch != null && (apart || batch.bytes() + bytes > batchBytes)) {
             close(batch);
             batch = null;
         }
         if (batch == null) {
             batch = begin(key);
             if (open.isEmpty()) {
-                timeoutNanos = batch.firstNanos() + config.batchTimeout().toNanos();
+                timeoutNanos = batch.firstNanos() + batchTimeout.toNanos();
             }
         } else {
             open.remove(key);
@@ -136,8 +143,8 @@ final class OpenBatches {
         if (batch.parts().isEmpty()) {
             partAbandoned(batch);
         } else if (batch.full()
-                || batch.columns().rows() >= config.batchRows()
-                || batch.bytes() >= config.batchBytes()) {
+                || batch.columns().rows() >= batchRows
+                || batch.bytes() >= batchBytes) {
             close(batch);
         } else {
             gathering.joined(batch);
@@ -149,7 +156,7 @@ final class OpenBatches {
         if (batch.parts().isEmpty()) {
             forget(batch);
             batch.timing().close();
-            pool.give(batch.pooled());
+            pool.give(batch.columns());
         }
     }
 
@@ -190,7 +197,7 @@ final class OpenBatches {
 
     /// Closes the batches that are due, and calculates when the next ones will be.
     private boolean closeDue(long now, Predicate<TenantId> idle, boolean all) {
-        long timeout = config.batchTimeout().toNanos();
+        long timeout = batchTimeout.toNanos();
         List<OpenBatch> due = new ArrayList<>();
         long nextTimeout = now + timeout;
         long nextDue = now + timeout;
@@ -212,7 +219,7 @@ final class OpenBatches {
 
     /// Closes the least recently used batches while there are too many, or too many bytes in them.
     void closeSurplus() {
-        while (open.size() > config.maxOpenBatches() || openBytes > config.maxOpenBytes()) {
+        while (open.size() > limits.maxOpenBatches() || openBytes > limits.maxOpenBytes()) {
             close(open.values().iterator().next());
         }
     }
@@ -240,7 +247,7 @@ final class OpenBatches {
                     batch.key(), batch.parts(), new Unavailable("the gateway failed to seal the batch", mistake));
             return;
         }
-        pool.give(batch.pooled());
+        pool.give(batch.columns());
         delivery.send(batch.key(), sealed, batch.parts());
     }
 

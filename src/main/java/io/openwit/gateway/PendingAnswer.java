@@ -2,15 +2,31 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// The answer to a request, which a door receives later. Thread-safe.
-public interface PendingAnswer {
+public final class PendingAnswer {
+    private final CompletableFuture<Outcome> outcome;
+    private final @Nullable RequestIdentity identity;
+
+    /// @param identity null if no row was taken, so that a retry is not a duplicate
+    PendingAnswer(CompletableFuture<Outcome> outcome, @Nullable RequestIdentity identity) {
+        this.outcome = outcome;
+        this.identity = identity;
+    }
+
     /// Completes when each row of the request is durable or has failed. The completing thread delivers batches, so
     /// callbacks must not block it.
-    CompletableFuture<Outcome> outcome();
+    public CompletableFuture<Outcome> outcome() {
+        return outcome;
+    }
 
     /// Says that the client will not receive the answer, because its connection broke or its deadline passed. If the
     /// rows have times, the gateway treats the next request with the same content as a retry. May be called at any time
     /// and more than once.
-    void undelivered();
+    public void undelivered() {
+        if (identity != null) {
+            identity.answerLost();
+        }
+    }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A request in progress. It is answered when it has been read and each batch with its rows has an outcome.
 ///
 /// Synchronised on itself: a worker reads the request, and other threads report outcomes.
-final class PendingRequest implements PendingAnswer {
+final class PendingRequest {
     private static final Outcome NOT_KEPT =
             new Throttled(false, Duration.ofSeconds(10), "there is no room for dead letters");
 
@@ -54,11 +54,6 @@ final class PendingRequest implements PendingAnswer {
 
     RequestIdentity identity() {
         return identity;
-    }
-
-    @Override
-    public void undelivered() {
-        identity.answerLost();
     }
 
     /// Sets what is told the number of rows when the request has been decoded.
@@ -115,8 +110,7 @@ final class PendingRequest implements PendingAnswer {
         answer.complete(result);
     }
 
-    @Override
-    public CompletableFuture<Outcome> outcome() {
+    CompletableFuture<Outcome> outcome() {
         return answer;
     }
 

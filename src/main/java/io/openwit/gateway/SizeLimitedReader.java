@@ -50,26 +50,15 @@ final class SizeLimitedReader {
         last = usual;
     }
 
-    /// Sets the operator's rules for the next request.
+    /// Sets the next request, and the operator's rules for it.
     ///
     /// @param counters for the attributes of its rows
-    /// @param isRedacted whether values may already be hashes
-    void rules(RowRules next, SeenKeys counters, boolean isRedacted) {
-        keepsHashes = isRedacted;
+    void prepare(ExportRequest request, RowRules next, SeenKeys counters) {
+        keepsHashes = request.encoding().isRedacted();
+        tenant = request.caller().tenant();
+        recordNanos = TimeUnit.MILLISECONDS.toNanos(request.recordMillis());
         rules = next;
         seen = counters;
-    }
-
-    /// Sets the tenant of the next request, whose retention applies.
-    void tenant(TenantId next) {
-        tenant = next;
-    }
-
-    /// Sets the time for the log records of the next request that have none.
-    ///
-    /// @param millis as in [ExportRequest#recordMillis]
-    void recordTime(long millis) {
-        recordNanos = TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     /// Reads a request in protobuf.

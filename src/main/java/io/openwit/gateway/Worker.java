@@ -71,7 +71,7 @@ final class Worker implements Stepper {
     /// A copy of rejected rows takes this fraction of the buffer for requests at most, so that it can get its permits.
     private static final int REJECTED_SHARE = 8;
 
-    private final GatewayConfig config;
+    private final long bufferBytes;
     private final Supplier<Routes> routes;
     private final Permits permits;
     private final TenantRules rules;
@@ -114,7 +114,7 @@ final class Worker implements Stepper {
             SeenSchemas schemas,
             Rejects rejects,
             Telemetry telemetry) {
-        this.config = config;
+        bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);
         this.routes = routes;
         this.permits = permits;
         this.rules = rules;
@@ -122,7 +122,8 @@ final class Worker implements Stepper {
         this.rejects = rejects;
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
-        arrived = new MpscAtomicArrayQueue<>(Math.clamp(config.maxBufferRequests(), 2, Gateway.MAX_QUEUE));
+        arrived = new MpscAtomicArrayQueue<>(
+                Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
         reader = new SizeLimitedReader(config.reader(), key, clocks, clockSuspect, result);
         rejectedRows = new RejectedRows(config.reader());
         open = new OpenBatches(config, buffers, delivery, origins, clocks, telemetry);
@@ -309,11 +310,8 @@ final class Worker implements Stepper {
         RowRules ofTenant = rules.of(tenant, request.signal());
         RowRules applied = request.encoding().isLines() ? ofTenant.forLines() : ofTenant;
         lines.rules(applied);
-        boolean isRedacted = request.encoding().isRedacted();
-        reader.rules(applied, schemas.counters(tenant, request.signal()), isRedacted);
-        reader.tenant(tenant);
-        reader.recordTime(request.recordMillis());
-        rejectedRows.rules(applied, isRedacted);
+        reader.prepare(request, applied, schemas.counters(tenant, request.signal()));
+        rejectedRows.rules(applied, request.encoding().isRedacted());
     }
 
     /// Explains a request that has no row with a time, if nothing of it was understood.
@@ -345,7 +343,7 @@ final class Worker implements Stepper {
     /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
     private void keepRejected(PendingRequest pending, byte[] bytes, int length) throws BodyRefusedException {
         ExportRequest request = pending.request();
-        int maxBytes = (int) Math.min(rejects.maxBytes(request), config.maxBufferBytes() / REJECTED_SHARE);
+        int maxBytes = (int) Math.min(rejects.maxBytes(request), bufferBytes / REJECTED_SHARE);
         if (maxBytes == 0) {
             return;
         }
@@ -392,7 +390,7 @@ final class Worker implements Stepper {
     /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
     private Outcome withoutRoom(ExportRequest request, NoRoomException e) {
         long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
-        if (needed > config.maxBufferBytes()) {
+        if (needed > bufferBytes) {
             return refused(
                     request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
         }

@@ -13,7 +13,6 @@ import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.cluster.MemberFile;
 import io.openwit.cluster.OwnMember;
-import io.openwit.cluster.gossip.GossipConfig;
 import io.openwit.cluster.gossip.HostAddresses;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.cluster.gossip.SharedSecret;
@@ -74,17 +73,13 @@ final class GossipComponent {
 
     private static GossipComponent open(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
         HostPort advertised = GossipRules.advertised(wiring.config(), listen);
-        GossipConfig config = new GossipConfig(
-                listen.host(),
-                listen.port(),
-                advertised.host(),
-                advertised.port(),
-                wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList());
+        List<String> seeds = wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList();
         Supplier<SharedSecret> secret = secret(wiring);
         AtomicReference<Membership> opened = new AtomicReference<>();
         wiring.doors().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
-            Membership membership = Membership.open(
-                    config, own.joining(), secret, wiring.clocks(), wiring.random(), wiring.telemetry(),
+            Membership membership = new Membership(
+                    listen, advertised, seeds, own.joining(), secret, wiring.clocks(), wiring.random(),
+                    wiring.telemetry(),
                     new HostAddresses(InetAddress::getAllByName, wiring.virtualThreads(), wiring.clocks()));
             opened.set(membership);
             return membership.port();

@@ -6,13 +6,14 @@ import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.KafkaRules;
 import io.openwit.door.kafka.KafkaClient;
-import io.openwit.door.kafka.KafkaConfig;
 import io.openwit.door.kafka.KafkaFailure;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaSource;
 import io.openwit.door.kafka.KafkaStatus;
+import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Gateway;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -34,12 +35,13 @@ public final class KafkaComponent {
     /// @throws CommandException the configuration has a mistake; the message says what to change
     KafkaComponent(Wiring wiring, Gateway gateway, InputLetters letters) throws CommandException {
         this.wiring = wiring;
-        KafkaConfig config = KafkaRules.reading(wiring.config());
+        List<TopicRule> topics = KafkaRules.topics(wiring.config());
         Map<String, String> properties = KafkaRules.properties(wiring.config());
         try {
-            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, config.topics());
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
             source = new KafkaSource(
-                    config,
+                    wiring.config(),
+                    topics,
                     client,
                     gateway,
                     letters,

@@ -37,9 +37,10 @@ import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
+import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.Rejects;
 import io.openwit.gateway.Routes;
-import io.openwit.gateway.access.AccessHeaders;
+import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Token;
 import io.openwit.gateway.access.Tokens;
@@ -166,19 +167,12 @@ public final class DoorFixture implements AutoCloseable {
 
     public DoorFixture(Rejects rejects) {
         GatewayConfig config = new GatewayConfig(
-                1000,
-                1 << 20,
-                Duration.ofMillis(20),
-                64 << 20,
-                1 << 14,
+                GatewayKeys.of(1000, 1 << 20, Duration.ofMillis(20), 64 << 20, 1 << 14)
+                        .with(AccessSettings.TOKEN_HEADER, "X-Auth-Token", "test")
+                        .with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test"),
                 MAX_REQUEST_BYTES,
-                1,
-                100,
-                64 << 20,
-                1,
-                Duration.ofMillis(1),
-                new AccessHeaders("X-Auth-Token", Optional.of("X-Scope-OrgID")),
-                ReaderLimits.DEFAULT);
+                ReaderLimits.DEFAULT,
+                new GatewayConfig.Limits(1, 100, 64 << 20, 1, Duration.ofMillis(1)));
         Tokens tokens = presented -> revoked ? Optional.empty() : switch (presented) {
             case TOKEN -> token(presented, EnumSet.allOf(Signal.class));
             case LOGS_TOKEN -> token(presented, Set.of(Signal.LOGS));

@@ -34,7 +34,7 @@ public final class DoorKeys {
         return config.withValuesOf(reader.settings(), key::equals);
     }
 
-    private static Config of(String... sets) {
+    public static Config of(String... sets) {
         try {
             Overrides overrides = new Overrides(List.of(sets), Optional.empty(), Optional.empty());
             return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());

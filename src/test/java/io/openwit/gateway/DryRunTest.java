@@ -45,7 +45,8 @@ class DryRunTest {
 
     private static DryRun.Result run(DryRun dryRun, String lines) {
         byte[] body = lines.getBytes(UTF_8);
-        return dryRun.run(ACME, Signal.LOGS, Encoding.NDJSON, body, body.length);
+        return dryRun.run(
+                ACME, Signal.LOGS, Encoding.NDJSON, body, body.length, _ -> {}, all -> all);
     }
 
     @Test
@@ -89,7 +90,8 @@ class DryRunTest {
         logs.addScopeLogsBuilder().addAllLogRecords(Collections.nCopies(700_000, LogRecord.getDefaultInstance()));
         byte[] request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build().toByteArray();
 
-        DryRun.Result result = door.gateway.dryRun().run(ACME, Signal.LOGS, Encoding.PROTOBUF, request, request.length);
+        DryRun.Result result = door.gateway.dryRun().run(
+                ACME, Signal.LOGS, Encoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
 
         assertThat(result.outcome()).isInstanceOfSatisfying(Rejected.class, rejected -> {
             assertThat(rejected.refusal()).isEqualTo(Refusal.TOO_LARGE);
@@ -111,7 +113,8 @@ class DryRunTest {
     void aRequestWithoutRowsIsExplained() {
         byte[] traces = "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"s\"}]}]}]}".getBytes(UTF_8);
 
-        DryRun.Result result = door.gateway.dryRun().run(ACME, Signal.LOGS, Encoding.JSON, traces, traces.length);
+        DryRun.Result result = door.gateway.dryRun().run(
+                ACME, Signal.LOGS, Encoding.JSON, traces, traces.length, _ -> {}, all -> all);
 
         assertThat(DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
                 .contains("no rows were found in this request of logs");

@@ -10,7 +10,6 @@ import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.access.AccessHeaders;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.BodyRefusedException;
@@ -78,19 +77,10 @@ public final class GatewayFixture implements AutoCloseable {
 
         GatewayConfig config() {
             return new GatewayConfig(
-                    batchRows,
-                    batchBytes,
-                    TIMEOUT,
-                    maxBufferBytes,
-                    maxBufferRequests,
+                    GatewayKeys.of(batchRows, batchBytes, TIMEOUT, maxBufferBytes, maxBufferRequests),
                     maxRequestBytes,
-                    1,
-                    maxOpenBatches,
-                    maxOpenBytes,
-                    sendAttempts,
-                    Duration.ofMillis(1),
-                    AccessHeaders.DEFAULT,
-                    rows);
+                    rows,
+                    new GatewayConfig.Limits(1, maxOpenBatches, maxOpenBytes, sendAttempts, Duration.ofMillis(1)));
         }
     }
 

@@ -84,9 +84,7 @@ public final class Config extends Settings {
         if (node.isEmpty()) {
             return this;
         }
-        Setting<NodeId> setting =
-                new Setting<>(NodeSettings.NODE_ID_KEY.name(), NodeSettings.NODE_ID_KEY, node.get(), "data directory");
-        return new Config(with(setting), file, fileHasKeys,
+        return new Config(with(NodeSettings.NODE_ID_KEY, node.get(), "data directory"), file, fileHasKeys,
                 content -> rereader.read(content).withStoredNodeId(_ -> node), whole);
     }
 

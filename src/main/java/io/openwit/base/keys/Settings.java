@@ -90,9 +90,9 @@ public class Settings {
     }
 
     /// These values with one more, or with another one for its key.
-    public Settings with(Setting<?> setting) {
+    public <T> Settings with(ConfigKey<T> key, T value, String origin) {
         Map<String, Setting<?>> changed = new HashMap<>(written);
-        changed.put(setting.name(), setting);
+        changed.put(key.name(), new Setting<>(key.name(), key, value, origin));
         return new Settings(keys, changed);
     }
 

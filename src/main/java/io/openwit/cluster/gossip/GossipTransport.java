@@ -1,5 +1,6 @@
 package io.openwit.cluster.gossip;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
 import io.openwit.cluster.gossip.PacketCheck.Refusal;
@@ -49,6 +50,7 @@ final class GossipTransport implements Transport, Stepper {
     private final DatagramChannel channel;
     private final Selector selector;
     private final String address;
+    private final int port;
     private final long run;
     private final AtomicLong counter = new AtomicLong();
     private final Supplier<SharedSecret> secret;
@@ -62,13 +64,13 @@ final class GossipTransport implements Transport, Stepper {
 
     private final Sinks.Many<Message> received = Sinks.many().multicast().directBestEffort();
 
-    /// @param channel bound; closed by [#stop]
-    /// @param address HOST:PORT at which members reach the channel
+    /// Opens the port, which [#stop] closes.
+    ///
     /// @param run a random number that no other start of a member has
     /// @param inspect sees each message of a member first, and returns what scalecube gets of it
     GossipTransport(
-            DatagramChannel channel,
-            String address,
+            HostPort listen,
+            HostPort advertised,
             long run,
             Supplier<SharedSecret> secret,
             PacketCheck check,
@@ -76,18 +78,29 @@ final class GossipTransport implements Transport, Stepper {
             Clocks clocks,
             Function<Message, Optional<Message>> inspect)
             throws IOException {
-        this.channel = channel;
-        this.address = address;
         this.run = run;
         this.secret = secret;
         this.check = check;
         this.hosts = hosts;
         this.clocks = clocks;
         this.inspect = inspect;
-        selector = Selector.open();
-        channel.configureBlocking(false);
-        channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
-        channel.register(selector, SelectionKey.OP_READ);
+        channel = DatagramChannel.open();
+        try {
+            channel.bind(new InetSocketAddress(InetAddress.getByName(listen.host()), listen.port()));
+            selector = Selector.open();
+            channel.configureBlocking(false);
+            channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
+            channel.register(selector, SelectionKey.OP_READ);
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
+        }
+        port = channel.socket().getLocalPort();
+        address = (advertised.port() == 0 ? new HostPort(advertised.host(), port) : advertised).toString();
+    }
+
+    int port() {
+        return port;
     }
 
     @Override

@@ -73,7 +73,7 @@ final class MemberRecords {
 
     static Object create(Class<?> type, Class<?>[] parameters, Object... arguments) {
         try {
-            Constructor<?> constructor = type.getConstructor(parameters);
+            Constructor<?> constructor = type.getDeclaredConstructor(parameters);
             constructor.setAccessible(true);
             return constructor.newInstance(arguments);
         } catch (ReflectiveOperationException e) {

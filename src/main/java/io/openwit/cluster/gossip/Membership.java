@@ -13,11 +13,8 @@ import io.scalecube.cluster.membership.MembershipEvent;
 import io.scalecube.cluster.metadata.MetadataCodec;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's membership in the cluster. The members find each other, and notice within seconds when one is gone.
 ///
-/// Call [#open], let a thread step the [#receiver], then call [#join]. Thread-safe from then on.
+/// Let a thread step the [#receiver], then call [#join]. Thread-safe from then on.
 ///
 /// Source: SWIM (Das, Gupta, Motivala, 2002), as scalecube-cluster implements it.
 public final class Membership {
@@ -44,9 +41,27 @@ public final class Membership {
     private static final String NAMESPACE = "openwit";
     private static final long LOOK_MILLIS = 20;
 
+    /// Interval between two pings, each to another member.
+    private static final int PING_INTERVAL_MILLIS = 500;
+
+    /// A member that does not answer within this time is asked through others, and is then suspect.
+    private static final int PING_TIMEOUT_MILLIS = 200;
+
+    /// A suspect member counts as lost after this many ping intervals, times the binary logarithm of the cluster's
+    /// size.
+    private static final int SUSPICION_MULTIPLIER = 3;
+
+    /// Interval between two exchanges of the whole table, each with a random member.
+    private static final int SYNC_INTERVAL_MILLIS = 2_000;
+
+    /// Interval at which news are passed on.
+    private static final int GOSSIP_INTERVAL_MILLIS = 100;
+
+    /// Limits the wait for an answer that is asked for only once.
+    private static final int ANSWER_TIMEOUT_MILLIS = 1_000;
+
     private final Clocks clocks;
     private final GossipTransport transport;
-    private final int port;
     private final KnownMembers members;
     private final Goodbyes goodbyes = new Goodbyes();
 
@@ -66,11 +81,15 @@ public final class Membership {
 
     /// Opens the port.
     ///
+    /// @param advertised at which other members reach this one; port 0 stands for the port that is listened on
+    /// @param seedNames HOST:PORT of members that are asked for all others, again and again
     /// @param self what this node says about itself
     /// @param secret called for each packet
     /// @throws IOException the port cannot be opened
-    public static Membership open(
-            GossipConfig config,
+    public Membership(
+            HostPort listen,
+            HostPort advertised,
+            List<String> seedNames,
             Member self,
             Supplier<SharedSecret> secret,
             Clocks clocks,
@@ -78,36 +97,15 @@ public final class Membership {
             Telemetry telemetry,
             HostAddresses hosts)
             throws IOException {
-        DatagramChannel channel = DatagramChannel.open();
-        try {
-            channel.bind(new InetSocketAddress(InetAddress.getByName(config.host()), config.port()));
-            return new Membership(config, self, secret, clocks, random.nextLong(), telemetry, hosts, channel);
-        } catch (IOException | RuntimeException e) {
-            channel.close();
-            throw e;
-        }
-    }
-
-    private Membership(
-            GossipConfig config,
-            Member self,
-            Supplier<SharedSecret> secret,
-            Clocks clocks,
-            long run,
-            Telemetry telemetry,
-            HostAddresses hosts,
-            DatagramChannel channel)
-            throws IOException {
         this.clocks = clocks;
         this.self = self;
-        port = ((InetSocketAddress) channel.getLocalAddress()).getPort();
+        long run = random.nextLong();
         start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
         members = new KnownMembers(clocks, telemetry.metrics());
-        String address = new HostPort(
-                config.advertisedHost(), config.advertisedPort() == 0 ? port : config.advertisedPort()).toString();
         PacketCheck check = new PacketCheck(secret, clocks, telemetry);
-        transport = new GossipTransport(channel, address, run, secret, check, hosts, clocks, this::inspect);
-        seeds = new Seeds(config.seeds().stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
+        transport = new GossipTransport(listen, advertised, run, secret, check, hosts, clocks, this::inspect);
+        String address = transport.address();
+        seeds = new Seeds(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
         search = new MemberSearch(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
@@ -135,7 +133,7 @@ public final class Membership {
 
     /// The port that is listened on.
     public int port() {
-        return port;
+        return transport.port();
     }
 
     /// Adds the addresses that [#knownAddresses] gave in an earlier start. They are asked as the seeds are.
@@ -156,14 +154,14 @@ public final class Membership {
                 .memberId(start)
                 .metadata(MemberCodec.encode(self))
                 .metadataCodec(new Metadata())
-                .metadataTimeout(millis(GossipConfig.ANSWER_TIMEOUT))
+                .metadataTimeout(ANSWER_TIMEOUT_MILLIS)
                 .transport(to -> to.transportFactory(_ -> transport))
-                .failureDetector(to -> to.pingInterval(millis(GossipConfig.PING_INTERVAL))
-                        .pingTimeout(millis(GossipConfig.PING_TIMEOUT)))
-                .gossip(to -> to.gossipInterval(millis(GossipConfig.GOSSIP_INTERVAL)))
+                .failureDetector(to -> to.pingInterval(PING_INTERVAL_MILLIS)
+                        .pingTimeout(PING_TIMEOUT_MILLIS))
+                .gossip(to -> to.gossipInterval(GOSSIP_INTERVAL_MILLIS))
                 .membership(to -> to.namespace(NAMESPACE)
-                        .syncInterval(millis(GossipConfig.SYNC_INTERVAL))
-                        .suspicionMult(GossipConfig.SUSPICION_MULTIPLIER)))
+                        .syncInterval(SYNC_INTERVAL_MILLIS)
+                        .suspicionMult(SUSPICION_MULTIPLIER)))
                 .handler(_ -> new Events());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         // Everything that can fail happens before this returns.
@@ -178,22 +176,18 @@ public final class Membership {
     }
 
     /// Waits until the seeds have told their members, and those have answered this node. Once a member has answered,
-    /// the others get [GossipConfig#ANSWER_TIMEOUT]. So do the former members of a node without seeds.
+    /// the others get [#ANSWER_TIMEOUT_MILLIS]. So do the former members of a node without seeds.
     ///
     /// @param limit for the case that no seed answers, as when this is the first node of a cluster
     public void awaitMembers(Duration limit) throws InterruptedException {
         long end = clocks.monotonicNanos() + limit.toNanos();
         while (clocks.monotonicNanos() - end < 0 && !search.isComplete()) {
-            long soon = clocks.monotonicNanos() + GossipConfig.ANSWER_TIMEOUT.toNanos();
+            long soon = clocks.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(ANSWER_TIMEOUT_MILLIS);
             if ((!others.isEmpty() || seeds.foreign().isEmpty()) && soon - end < 0) {
                 end = soon;
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
-    }
-
-    private static int millis(Duration duration) {
-        return Math.toIntExact(duration.toMillis());
     }
 
     /// Tells all members what has changed about this node. Its name stays the same.

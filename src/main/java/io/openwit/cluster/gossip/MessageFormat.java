@@ -6,7 +6,6 @@ import java.io.DataOutputStream;
 import java.io.Externalizable;
 import java.io.IOException;
 import java.io.ObjectOutput;
-import java.lang.reflect.Constructor;
 import java.net.ProtocolException;
 import java.util.Arrays;
 import java.util.List;
@@ -109,14 +108,7 @@ final class MessageFormat {
         if (type >= TYPES.size() || TYPES.get(type).isEnum()) {
             throw new ProtocolException("unknown type of object: " + type);
         }
-        try {
-            // Most of these classes are not public, but their constructors are meant for this use.
-            Constructor<?> constructor = TYPES.get(type).getDeclaredConstructor();
-            constructor.setAccessible(true);
-            return (Externalizable) constructor.newInstance();
-        } catch (ReflectiveOperationException e) {
-            throw otherLibrary(e);
-        }
+        return (Externalizable) MemberRecords.create(TYPES.get(type), new Class<?>[0]);
     }
 
     private static final class Output extends DataOutputStream implements ObjectOutput {

@@ -8,14 +8,18 @@ import io.openwit.door.DoorSettings;
 import io.openwit.door.grpc.GrpcSettings;
 import io.openwit.door.http.HttpSettings;
 import io.openwit.gateway.GatewayConfig;
-import io.openwit.gateway.GatewaySettings;
+import io.openwit.gateway.rules.RuleSettings;
 
 /// Gives the gateway the limits that follow from the keys of the doors and of storage.
 public final class GatewayLimits {
     private GatewayLimits() {}
 
     public static GatewayConfig of(Config config) {
-        return GatewaySettings.read(config, Math.toIntExact(largestRequest(config)), retention(config));
+        return new GatewayConfig(
+                config,
+                Math.toIntExact(largestRequest(config)),
+                RuleSettings.limits(config).withRetention(retention(config)),
+                GatewayConfig.Limits.of(Runtime.getRuntime().availableProcessors()));
     }
 
     /// Rows that storage would drop for their age are rejected at the door, where the client learns about it. A node

@@ -3,12 +3,9 @@ package io.openwit.config.rules;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.kafka.KafkaConfig;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.PayloadFormat;
 import io.openwit.door.kafka.TopicRule;
-import io.openwit.gateway.GatewaySettings;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,11 +20,6 @@ public final class KafkaRules {
     private static final Set<String> FIELDS =
             Set.of("pattern", "format", "signal", "tenant", "from_header", "on_error");
 
-    /// The time between two commits. Kafka's clients know this property and check its value, but the source commits.
-    private static final String COMMIT_INTERVAL = "auto.commit.interval.ms";
-
-    private static final String DEFAULT_COMMIT_MILLIS = "1000";
-
     /// Properties that are set elsewhere, with the advice to give.
     private static final Map<String, String> ELSEWHERE = Map.of(
             "bootstrap.servers", "set ingestion.kafka.brokers",
@@ -35,9 +27,6 @@ public final class KafkaRules {
             "group.id", "set ingestion.kafka.group_id",
             "auto.offset.reset", "set ingestion.kafka.auto_offset_reset",
             "enable.auto.commit", "remove it, because offsets are committed when their records are in the WAL");
-
-    /// Records may take this fraction of the buffer for requests, because the other doors need the rest.
-    private static final int BUFFER_SHARE = 3;
 
     private KafkaRules() {}
 
@@ -48,7 +37,7 @@ public final class KafkaRules {
             String instead = ELSEWHERE.get(name);
             if (instead != null) {
                 mistakes.add("ingestion.kafka.properties." + name + " has no effect: " + instead);
-            } else if (name.equals(COMMIT_INTERVAL) && !value.matches("[0-9]{1,8}")) {
+            } else if (name.equals(KafkaSettings.COMMIT_INTERVAL) && !value.matches("[0-9]{1,8}")) {
                 mistakes.add("ingestion.kafka.properties." + name
                         + " must be a number of milliseconds, such as 5000, not " + value);
             }
@@ -59,19 +48,10 @@ public final class KafkaRules {
     /// The properties of the Kafka client, with those that have keys of their own.
     public static Map<String, String> properties(Config config) {
         Map<String, String> all = new TreeMap<>(config.all(KafkaSettings.KAFKA_PROPERTIES));
-        all.putIfAbsent(COMMIT_INTERVAL, DEFAULT_COMMIT_MILLIS);
+        all.putIfAbsent(KafkaSettings.COMMIT_INTERVAL, Long.toString(KafkaSettings.commitInterval(config).toMillis()));
         all.put("bootstrap.servers", config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow());
         all.put("group.id", config.get(KafkaSettings.KAFKA_GROUP_ID));
         return all;
-    }
-
-    /// How the door reads.
-    public static KafkaConfig reading(Config config) {
-        return new KafkaConfig(
-                topics(config),
-                config.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST,
-                config.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE,
-                Duration.ofMillis(Long.parseLong(properties(config).get(COMMIT_INTERVAL))));
     }
 
     /// Reads the rules in `ingestion.kafka.topics`.

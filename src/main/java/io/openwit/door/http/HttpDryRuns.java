@@ -28,7 +28,7 @@ record HttpDryRuns(DryRun dryRun, HttpRefusals refusals) {
         }
         try {
             return dryRun.run(
-                    request.caller(), request.signal(), request.encoding(), body.array(), body.length(),
+                    request.caller(), request.signal(), request.encoding(), body.array(), body.length(), _ -> {},
                     result -> shown(request.signal(), result));
         } catch (TooLargeToShowException e) {
             return refusals.tooLarge(String.valueOf(e.getMessage()), true);

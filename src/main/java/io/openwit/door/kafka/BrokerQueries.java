@@ -7,10 +7,13 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.kafka.clients.admin.Admin;
@@ -21,6 +24,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -63,14 +67,11 @@ final class BrokerQueries implements AutoCloseable {
         if (admin == null) {
             return CompletableFuture.completedFuture(Map.of());
         }
-        Map<String, Uuid> ids = new ConcurrentHashMap<>();
         CompletableFuture<String> cluster =
                 admin.describeCluster().clusterId().toCompletionStage().toCompletableFuture();
-        CompletableFuture<?>[] answers = admin.describeTopics(topics).topicNameValues().values().stream()
-                .map(answer -> answer.toCompletionStage().thenAccept(topic -> note(topic, ids)).toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(answers)
-                .handle((_, _) -> ids)
+        // Brokers before 2.8 have no topic ids.
+        return gather(topics, admin.describeTopics(topics).topicNameValues()::get,
+                (topic, _) -> topic.map(TopicDescription::topicId).filter(id -> !id.equals(Uuid.ZERO_UUID)))
                 .thenCombine(cluster, BrokerQueries::together)
                 .exceptionally(_ -> {
                     isStale = true;
@@ -84,12 +85,9 @@ final class BrokerQueries implements AutoCloseable {
         if (admin == null) {
             return CompletableFuture.completedFuture(Set.of());
         }
-        Set<String> hidden = ConcurrentHashMap.newKeySet();
-        CompletableFuture<?>[] answers = admin.describeTopics(topics).topicNameValues().entrySet().stream()
-                .map(answer -> answer.getValue().toCompletionStage().toCompletableFuture().handle(
-                        (_, failure) -> failure instanceof TopicAuthorizationException && hidden.add(answer.getKey())))
-                .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(answers).thenApply(_ -> hidden);
+        return gather(topics, admin.describeTopics(topics).topicNameValues()::get,
+                (_, failure) -> failure.filter(TopicAuthorizationException.class::isInstance))
+                .thenApply(Map::keySet);
     }
 
     /// Asks for the high watermark of each partition. Does not wait.
@@ -103,14 +101,7 @@ final class BrokerQueries implements AutoCloseable {
         ListOffsetsResult answer = admin.listOffsets(
                 partitions.stream().collect(toMap(each -> each, _ -> OffsetSpec.latest())),
                 new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED).timeoutMs(OFFSETS_LIMIT_MILLIS));
-        Map<TopicPartition, Long> ends = new ConcurrentHashMap<>();
-        CompletableFuture<?>[] answers = partitions.stream()
-                .map(partition -> answer.partitionResult(partition)
-                        .toCompletionStage()
-                        .thenAccept(end -> ends.put(partition, end.offset()))
-                        .toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(answers).handle((_, _) -> ends);
+        return gather(partitions, answer::partitionResult, (end, _) -> end.map(its -> its.offset()));
     }
 
     private @Nullable Admin admin() {
@@ -147,11 +138,17 @@ final class BrokerQueries implements AutoCloseable {
         }
     }
 
-    private static void note(TopicDescription topic, Map<String, Uuid> ids) {
-        // Brokers before 2.8 have no topic ids.
-        if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
-            ids.put(topic.name(), topic.topicId());
-        }
+    /// Completes when each question has an answer or a failure, with what `read` makes of them.
+    private static <K, A, V> CompletableFuture<Map<K, V>> gather(
+            Collection<K> asked, Function<K, KafkaFuture<A>> answers,
+            BiFunction<Optional<A>, Optional<Throwable>, Optional<V>> read) {
+        Map<K, V> found = new ConcurrentHashMap<>();
+        CompletableFuture<?>[] all = asked.stream()
+                .map(key -> answers.apply(key).toCompletionStage().toCompletableFuture()
+                        .handle((answer, e) -> read.apply(Optional.ofNullable(answer), Optional.ofNullable(e)))
+                        .thenAccept(value -> value.ifPresent(its -> found.put(key, its))))
+                .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(all).thenApply(_ -> found);
     }
 
     private static Map<String, TopicId> together(Map<String, Uuid> ids, @Nullable String cluster) {

@@ -19,6 +19,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -80,11 +81,7 @@ final class JavaClient implements KafkaClient {
         all.putAll(properties);
         all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
         all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
-        try {
-            consumer = new KafkaConsumer<>(all, new ByteBufferDeserializer(), new ByteBufferDeserializer());
-        } catch (KafkaException e) {
-            throw failure(e);
-        }
+        consumer = ask(() -> new KafkaConsumer<>(all, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
         consumer.subscribe(topics, new Rebalances());
     }
 
@@ -105,13 +102,7 @@ final class JavaClient implements KafkaClient {
 
     @Override
     public List<String> topics(Duration limit) throws KafkaFailure {
-        try {
-            return consumer.listTopics(limit).keySet().stream()
-                    .filter(topics.asMatchPredicate())
-                    .toList();
-        } catch (KafkaException e) {
-            throw failure(e);
-        }
+        return ask(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate()).toList();
     }
 
     @Override
@@ -307,22 +298,18 @@ final class JavaClient implements KafkaClient {
         if (failure == null) {
             offsets.forEach((partition, next) -> to.committed(own(partition), progress(next)));
         } else {
-            to.notCommitted(new KafkaFailure(words(failure), failure, isTooLong(failure)));
+            to.notCommitted(failure(failure));
         }
     }
 
     @Override
     public Map<Partition, Progress> committed(Collection<Partition> partitions) throws KafkaFailure {
         Map<Partition, Progress> committed = new HashMap<>();
-        try {
-            consumer.committed(theirs(partitions), ANSWER_LIMIT).forEach((partition, next) -> {
-                if (next != null) {
-                    committed.put(own(partition), progress(next));
-                }
-            });
-        } catch (KafkaException e) {
-            throw failure(e);
-        }
+        ask(() -> consumer.committed(theirs(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
+            if (next != null) {
+                committed.put(own(partition), progress(next));
+            }
+        });
         return committed;
     }
 
@@ -330,14 +317,10 @@ final class JavaClient implements KafkaClient {
     public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
         Set<TopicPartition> theirs = theirs(partitions);
         Map<Partition, Range> ranges = new HashMap<>();
-        try {
-            Map<TopicPartition, Long> firsts = consumer.beginningOffsets(theirs, ANSWER_LIMIT);
-            Map<TopicPartition, Long> ends = consumer.endOffsets(theirs, ANSWER_LIMIT);
-            for (TopicPartition partition : theirs) {
-                ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
-            }
-        } catch (KafkaException e) {
-            throw failure(e);
+        Map<TopicPartition, Long> firsts = ask(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
+        Map<TopicPartition, Long> ends = ask(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
+        for (TopicPartition partition : theirs) {
+            ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
         }
         return ranges;
     }
@@ -414,12 +397,16 @@ final class JavaClient implements KafkaClient {
         return new TopicPartition(partition.topic(), partition.number());
     }
 
-    private static KafkaFailure failure(KafkaException e) {
-        return new KafkaFailure(words(e), e, isTooLong(e));
+    private static KafkaFailure failure(Exception e) {
+        return new KafkaFailure(words(e), e, e instanceof OffsetMetadataTooLarge);
     }
 
-    private static boolean isTooLong(Exception e) {
-        return e instanceof OffsetMetadataTooLarge;
+    private static <T> T ask(Supplier<T> question) throws KafkaFailure {
+        try {
+            return question.get();
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
     }
 
     /// The messages of an exception and its causes, which most often say more.

@@ -43,11 +43,7 @@ public enum KafkaClients {
         fix(all, PROTOCOL, CLASSIC);
         String subscription =
                 topics.stream().map(TopicRule::subscription).collect(Collectors.joining("|", "^(", ")$"));
-        KafkaClient client = switch (this) {
-            case JAVA -> new JavaClient(JavaProperties.of(all), subscription, new BrokerQueries(all));
-            case LIBRDKAFKA -> new LibrdkafkaClient(Librdkafka.load(), all, subscription, new BrokerQueries(all));
-            case AUTO -> openWhatThereIs(all, subscription);
-        };
+        KafkaClient client = open(all, subscription);
         LOG.log(Level.INFO, "Kafka is read by {0}: topics={1}", new Object[] {client.name(), topics});
         return client;
     }
@@ -60,14 +56,18 @@ public enum KafkaClients {
         all.put(name, value);
     }
 
-    private static KafkaClient openWhatThereIs(Map<String, String> all, String subscription) throws KafkaFailure {
-        Librdkafka library;
+    private KafkaClient open(Map<String, String> all, String subscription) throws KafkaFailure {
+        Librdkafka library = null;
         try {
-            library = Librdkafka.load();
+            library = this == JAVA ? null : Librdkafka.load();
         } catch (KafkaFailure e) {
+            if (this == LIBRDKAFKA) {
+                throw e;
+            }
             LOG.info(e.getMessage() + "; using Apache's Java client, which needs more memory");
-            return new JavaClient(JavaProperties.of(all), subscription, new BrokerQueries(all));
         }
-        return new LibrdkafkaClient(library, all, subscription, new BrokerQueries(all));
+        return library == null
+                ? new JavaClient(JavaProperties.of(all), subscription, new BrokerQueries(all))
+                : new LibrdkafkaClient(library, all, subscription, new BrokerQueries(all));
     }
 }

@@ -8,6 +8,8 @@ import static io.openwit.base.keys.ValueType.secret;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.Settings;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +39,9 @@ public final class KafkaSettings {
             "further settings of the Kafka client by librdkafka's names, such as {security.protocol: SASL_SSL}; their"
                     + " values are never shown");
 
+    /// The time between two commits. Kafka's clients know this property and check its value, but the source commits.
+    public static final String COMMIT_INTERVAL = "auto.commit.interval.ms";
+
     /// `ingestion.kafka.auto_offset_reset`.
     public enum OffsetReset {
         EARLIEST,
@@ -44,4 +49,8 @@ public final class KafkaSettings {
     }
 
     private KafkaSettings() {}
+
+    public static Duration commitInterval(Settings keys) {
+        return Duration.ofMillis(Long.parseLong(keys.all(KAFKA_PROPERTIES).getOrDefault(COMMIT_INTERVAL, "1000")));
+    }
 }

@@ -1,6 +1,7 @@
 package io.openwit.door.kafka;
 
 import io.openwit.base.deadletter.InputLetters;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
@@ -15,6 +16,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.door.BodyReader;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
+import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.nio.ByteBuffer;
@@ -64,6 +66,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// How often a record on which our own code fails is tried before `on_error` decides.
     private static final int MAX_TRIES = 4;
 
+    /// Records may take this fraction of the buffer for requests, because the other doors need the rest.
+    static final int BUFFER_SHARE = 3;
+
     private final KafkaClient client;
     private final Gateway gateway;
     private final Clocks clocks;
@@ -86,10 +91,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private long nextStatusNanos;
     private volatile KafkaStatus status;
 
+    /// @param topics the first rule that matches a topic applies to it
     /// @param client already subscribed; closed with this source
     /// @param virtualThreads runs the writes of dead letters
     public KafkaSource(
-            KafkaConfig config,
+            Settings keys,
+            List<TopicRule> topics,
             KafkaClient client,
             Gateway gateway,
             InputLetters letters,
@@ -101,13 +108,13 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         this.clocks = clocks;
         this.telemetry = telemetry;
         LostRecords lost = new LostRecords(telemetry);
-        brokers = new Brokers(client, config.topics(), clocks, telemetry);
+        brokers = new Brokers(client, topics, clocks, telemetry);
         partitions = new Partitions(client, clocks, telemetry);
-        placement = new Placement(config, client, lost, clocks, telemetry);
+        placement = new Placement(keys, topics, client, lost, clocks, telemetry);
         damagedBatches = new DamagedBatches(client, partitions, lost, clocks);
         refusedRecords = new RefusedRecords(partitions, gateway, letters, clocks, telemetry, virtualThreads);
-        underWay = new RecordsUnderWay(gateway, config.maxBytesUnderWay());
-        commits = new Commits(client, config.commitInterval(), clocks, telemetry);
+        underWay = new RecordsUnderWay(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
+        commits = new Commits(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
         recreatedTopics = new RecreatedTopics(client, partitions, placement, nextStatusNanos);
         status = new KafkaStatus(client.name(), null, List.of());

@@ -2,6 +2,7 @@ package io.openwit.door.kafka;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -40,7 +41,8 @@ final class Placement {
     /// Partitions in one lookup.
     private static final int MAX_TOGETHER = 1_000;
 
-    private final KafkaConfig config;
+    private final List<TopicRule> topics;
+    private final boolean fromEarliest;
     private final KafkaClient client;
     private final LostRecords lost;
     private final Clocks clocks;
@@ -67,8 +69,11 @@ final class Placement {
     /// @param nanos monotonic time of the next lookup
     private record Retry(int failures, long nanos) {}
 
-    Placement(KafkaConfig config, KafkaClient client, LostRecords lost, Clocks clocks, Telemetry telemetry) {
-        this.config = config;
+    Placement(
+            Settings keys, List<TopicRule> topics, KafkaClient client, LostRecords lost, Clocks clocks,
+            Telemetry telemetry) {
+        this.topics = topics;
+        fromEarliest = keys.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST;
         this.client = client;
         this.lost = lost;
         this.clocks = clocks;
@@ -160,7 +165,7 @@ final class Placement {
     }
 
     private Optional<TopicRule> ruleOf(Partition partition) {
-        return config.topics().stream().filter(each -> each.matches(partition.topic())).findFirst();
+        return topics.stream().filter(each -> each.matches(partition.topic())).findFirst();
     }
 
     /// Looks up many partitions at once and begins to read them. After a failure the next lookup has fewer partitions,
@@ -239,7 +244,7 @@ final class Placement {
     private PartitionWork begin(Partition partition, Range range, long end, @Nullable Progress committed)
             throws KafkaFailure {
         Progress known = committed == null ? known(partition) : committed;
-        boolean fromFirst = config.fromEarliest() || known.equals(BEGINNING);
+        boolean fromFirst = fromEarliest || known.equals(BEGINNING);
         boolean isKnown = known.next() >= 0;
         long wanted = known.next();
         // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.

@@ -1,5 +1,6 @@
 package io.openwit.gateway.access;
 
+import io.openwit.base.keys.Settings;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -8,7 +9,9 @@ import java.util.Optional;
 /// @param token may contain the token instead of `Authorization`: `security.authentication.token_header`
 /// @param tenant may name the tenant instead of `X-OpenWit-Tenant`: `security.tenant_header`
 public record AccessHeaders(String token, Optional<String> tenant) {
-    public static final AccessHeaders DEFAULT = new AccessHeaders("x-auth-token", Optional.empty());
+    public AccessHeaders(Settings keys) {
+        this(keys.get(AccessSettings.TOKEN_HEADER), keys.get(AccessSettings.TENANT_HEADER));
+    }
 
     public AccessHeaders {
         token = token.toLowerCase(Locale.ROOT);

@@ -10,11 +10,14 @@ import static io.openwit.base.keys.ValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.keys.ValueType;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
+import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.rules.TenantSchema;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /// The keys for the validation and normalisation of rows.
 public final class RuleSettings {
@@ -91,4 +94,16 @@ public final class RuleSettings {
     }
 
     private RuleSettings() {}
+
+    /// The limits for one row.
+    public static ReaderLimits limits(Settings keys) {
+        return new ReaderLimits(
+                keys.get(MAX_ATTRIBUTES),
+                Math.toIntExact(keys.get(MAX_VALUE_BYTES)),
+                keys.get(ON_EXCESS) == OnExcess.TRUNCATE,
+                TimeUnit.NANOSECONDS.convert(keys.get(MAX_PAST)),
+                TimeUnit.NANOSECONDS.convert(keys.get(MAX_FUTURE)),
+                ReaderLimits.MAX_ROW_BYTES,
+                ReaderLimits.DEPTH);
+    }
 }

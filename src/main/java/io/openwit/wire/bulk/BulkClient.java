@@ -25,6 +25,7 @@ import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wire.bulk.AppendResponse.Hello;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -328,7 +329,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
             further.open(headers(), config.helloTimeout());
             further.giveUp("the node has said hello");
             return true;
-        } catch (StreamFailedException | UncheckedIOException e) {
+        } catch (IOException | UncheckedIOException e) {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -365,12 +366,12 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
                         + ": set networking.advertise_address and ingest_node.bind of " + config.node().get()
                         + " to an address that this machine can reach";
                 fresh.giveUp(why);
-                throw new StreamFailedException(why);
+                throw new IOException(why);
             }
             questions.reconnected(headers);
             connected(fresh, said);
             return fresh;
-        } catch (StreamFailedException | UncheckedIOException e) {
+        } catch (IOException | UncheckedIOException e) {
             failed(String.valueOf(e.getMessage()));
             return null;
         }

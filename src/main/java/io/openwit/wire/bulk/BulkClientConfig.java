@@ -38,12 +38,6 @@ public record BulkClientConfig(
     /// Short, because requests are refused until the next attempt, even if the node is back.
     public static final Duration DEFAULT_MAX_BACKOFF = Duration.ofSeconds(1);
 
-    public BulkClientConfig {
-        if (maxBytesInFlight < 1) {
-            throw new IllegalArgumentException("maxBytesInFlight is not positive: " + maxBytesInFlight);
-        }
-    }
-
     /// With the default limits.
     public static BulkClientConfig of(
             String host, int port, Supplier<String> token, Optional<ClientTls> tls, Optional<NodeId> node) {
@@ -63,10 +57,5 @@ public record BulkClientConfig(
     /// The address as `host:port`, which names the node in metrics and messages.
     public String address() {
         return host + ":" + port;
-    }
-
-    @Override
-    public String toString() {
-        return "BulkClientConfig[" + address() + "]";
     }
 }

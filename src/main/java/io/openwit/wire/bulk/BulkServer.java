@@ -11,13 +11,19 @@ import io.grpc.Status;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
+import io.openwit.base.model.UnknownVersionException;
 import io.openwit.base.net.GrpcPort;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
+import io.openwit.wire.bulk.AnsweredStream.Slot;
 import io.openwit.wire.bulk.AppendResponse.Answer;
 import io.openwit.wire.bulk.AppendResponse.Hello;
 import io.openwit.wire.bulk.AppendResponse.Recognised;
@@ -31,9 +37,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their questions go to a
 /// [Recogniser]. Thread-safe.
@@ -42,6 +50,8 @@ import java.util.function.Predicate;
 /// before any message is read.
 public final class BulkServer implements AutoCloseable {
     public static final long MAX_QUEUED_BYTES = 64L << 20;
+
+    private static final Logger LOG = Logger.getLogger(BulkServer.class.getName());
 
     /// The name of this door in the audit file.
     private static final String DOOR = "bulk";
@@ -124,7 +134,7 @@ public final class BulkServer implements AutoCloseable {
     public void close(Duration drain) {
         server.shutdown();
         draining = true;
-        streams.forEach(stream -> stream.finish(STOPPING));
+        streams.forEach(stream -> stream.answers.finish(STOPPING));
         try {
             if (!server.awaitTermination(drain.toNanos(), TimeUnit.NANOSECONDS)) {
                 server.shutdownNow();
@@ -143,7 +153,7 @@ public final class BulkServer implements AutoCloseable {
     }
 
     /// @param maxQueuedBytes the size of the requests without a response, over all streams of this service
-    private ServerCallHandler<byte[], AppendResponse> serving(ServerStream.Service service, long maxQueuedBytes) {
+    private ServerCallHandler<byte[], AppendResponse> serving(Service service, long maxQueuedBytes) {
         ReadBudget budget = new ReadBudget(maxQueuedBytes, telemetry.metrics());
         return (call, headers) -> open(call, headers, service, budget);
     }
@@ -164,23 +174,18 @@ public final class BulkServer implements AutoCloseable {
     private ServerCall.Listener<byte[]> open(
             ServerCall<byte[], AppendResponse> call,
             Metadata headers,
-            ServerStream.Service service,
+            Service service,
             ReadBudget budget) {
-        boolean certified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
-        String token = token(headers);
-        BooleanSupplier hasAccess = () -> certified || nodeToken.test(token);
-        String client = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-        if (!hasAccess.getAsBoolean()) {
-            telemetry.audit().accessRefused(DOOR, client, NO_TOKEN);
+        ServerStream stream = new ServerStream(call, headers, service, budget);
+        if (!stream.hasAccess()) {
+            telemetry.audit().accessRefused(DOOR, stream.client, NO_TOKEN);
             call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        ServerStream stream = new ServerStream(
-                call, client, hasAccess, service, virtualThreads, budget, telemetry.alarms(), streams::remove);
         streams.add(stream);
-        stream.begin(hello);
+        stream.answers.begin(hello);
         if (draining) {
-            stream.finish(STOPPING);
+            stream.answers.finish(STOPPING);
         }
         return stream;
     }
@@ -189,8 +194,8 @@ public final class BulkServer implements AutoCloseable {
     /// caller repeats this every few seconds.
     public void checkAccess() {
         for (ServerStream stream : streams) {
-            if (!stream.hasAccess() && stream.finish(REVOKED)) {
-                telemetry.audit().accessRefused(DOOR, stream.client(), String.valueOf(REVOKED.getDescription()));
+            if (!stream.hasAccess() && stream.answers.finish(REVOKED)) {
+                telemetry.audit().accessRefused(DOOR, stream.client, String.valueOf(REVOKED.getDescription()));
             }
         }
     }
@@ -202,5 +207,98 @@ public final class BulkServer implements AutoCloseable {
             return "";
         }
         return authorization.substring(BulkMethod.BEARER.length()).strip();
+    }
+
+    /// Decodes a request and returns its response. Blocks the calling thread, which is a virtual thread.
+    @FunctionalInterface
+    private interface Service {
+        AppendResponse respond(byte[] message) throws MalformedBatchException;
+    }
+
+    /// One gateway's stream. Its batches or questions are served in parallel, and answered in the order in which they
+    /// arrived. No more are read while the [ReadBudget] has no room.
+    private final class ServerStream extends ServerCall.Listener<byte[]> {
+        private final AnsweredStream<AppendResponse> answers;
+        private final Service service;
+        private final ReadBudget budget;
+        private final String client;
+        private final boolean isCertified;
+        private final String token;
+
+        ServerStream(ServerCall<byte[], AppendResponse> call, Metadata headers, Service service, ReadBudget budget) {
+            this.service = service;
+            this.budget = budget;
+            Runnable readOn = this::onReady;
+            answers = new AnsweredStream<>(call, () -> budget.admits(readOn));
+            client = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            isCertified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
+            token = token(headers);
+        }
+
+        boolean hasAccess() {
+            return isCertified || nodeToken.test(token);
+        }
+
+        @Override
+        public void onReady() {
+            answers.readOn();
+        }
+
+        @Override
+        public void onMessage(byte[] message) {
+            budget.take(message.length);
+            Slot<AppendResponse> slot = answers.arrived();
+            try {
+                virtualThreads.execute(() -> settle(slot, respond(message), message.length));
+            } catch (RejectedExecutionException e) {
+                settle(slot, new Answer(new Unavailable("the ingest node is stopping")), message.length);
+            }
+            answers.copied();
+        }
+
+        private void settle(Slot<AppendResponse> slot, AppendResponse response, long bytes) {
+            answers.answer(slot, response);
+            budget.give(bytes);
+        }
+
+        @Override
+        public void onHalfClose() {
+            answers.halfClosed();
+        }
+
+        @Override
+        public void onCancel() {
+            answers.cancelled();
+            leave();
+        }
+
+        @Override
+        public void onComplete() {
+            leave();
+        }
+
+        private void leave() {
+            telemetry.alarms().clear(Alarm.GATEWAY_OF_ANOTHER_RELEASE, "gateway " + client);
+            streams.remove(this);
+        }
+
+        private AppendResponse respond(byte[] message) {
+            try {
+                return service.respond(message);
+            } catch (UnknownVersionException e) {
+                // The rows are fine. They wait in the client, or in Kafka, until both ends run the same release.
+                String why = "gateway and ingest node are of different releases: " + e.getMessage();
+                String gateway = "gateway " + client;
+                telemetry.alarms().raise(Alarm.GATEWAY_OF_ANOTHER_RELEASE, gateway,
+                        gateway + ": " + why + "; upgrade the older of them");
+                return new Answer(new Unavailable(why));
+            } catch (MalformedBatchException e) {
+                return new Answer(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
+            } catch (RuntimeException | Error e) {
+                // The gateway waits for an answer to this batch and to those after it, so a failure needs one too.
+                LOG.log(Level.SEVERE, "batch not taken: bytes=" + message.length, e);
+                return new Answer(new Unavailable("the ingest node failed to take the batch"));
+            }
+        }
     }
 }

@@ -13,6 +13,7 @@ import io.openwit.base.tls.TlsFailure;
 import io.openwit.wire.bulk.AppendResponse.Answer;
 import io.openwit.wire.bulk.AppendResponse.Hello;
 import io.openwit.wire.bulk.AppendResponse.Recognised;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
@@ -63,18 +64,18 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
 
     /// Opens the stream and waits for the node's hello. Nothing is sent before that.
     ///
-    /// @throws StreamFailedException the node cannot be reached, refuses the stream, or sends no hello in time
-    Hello open(Metadata headers, Duration timeout) throws StreamFailedException, InterruptedException {
+    /// @throws IOException the node cannot be reached, refuses the stream, or sends no hello in time
+    Hello open(Metadata headers, Duration timeout) throws IOException, InterruptedException {
         call.start(this, headers);
         call.request(1);
         try {
             return hello.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             giveUp("no hello in " + timeout.toMillis() + " ms");
-            throw new StreamFailedException("no hello in " + timeout.toMillis() + " ms");
+            throw new IOException("no hello in " + timeout.toMillis() + " ms");
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            throw new StreamFailedException(cause == null ? e.toString() : String.valueOf(cause.getMessage()));
+            throw new IOException(cause == null ? e.toString() : String.valueOf(cause.getMessage()));
         } catch (InterruptedException e) {
             giveUp("interrupted");
             throw e;
@@ -232,7 +233,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
         } finally {
             lock.unlock();
         }
-        hello.completeExceptionally(new StreamFailedException(describe(status)));
+        hello.completeExceptionally(new IOException(describe(status)));
         unanswered.forEach(batch -> batch.answer.complete(ended(status)));
     }
 

@@ -11,21 +11,21 @@ final class ReadBudget {
     private final long maxBytes;
     private final Metrics metrics;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final Set<ServerStream> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
 
     ReadBudget(long maxBytes, Metrics metrics) {
         this.maxBytes = maxBytes;
         this.metrics = metrics;
     }
 
-    /// Whether a stream may read one more message. If not, [ServerStream#readOn] is called when there is room.
-    boolean admits(ServerStream stream) {
+    /// Whether a stream may read one more message. If not, `readOn` runs when there is room.
+    boolean admits(Runnable readOn) {
         if (usedBytes.get() < maxBytes) {
             return true;
         }
-        waiting.add(stream);
+        waiting.add(readOn);
         // Bytes may have come back after the first check, when this stream was not in the set yet.
-        return usedBytes.get() < maxBytes && waiting.remove(stream);
+        return usedBytes.get() < maxBytes && waiting.remove(readOn);
     }
 
     void take(long bytes) {
@@ -37,12 +37,12 @@ final class ReadBudget {
     void give(long bytes) {
         usedBytes.addAndGet(-bytes);
         metrics.bulkQueuedBytes.dec(bytes);
-        for (ServerStream stream : waiting) {
+        for (Runnable readOn : waiting) {
             if (usedBytes.get() >= maxBytes) {
                 return;
             }
-            if (waiting.remove(stream)) {
-                stream.readOn();
+            if (waiting.remove(readOn)) {
+                readOn.run();
             }
         }
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.process.SystemClocks;
 import io.scalecube.cluster.transport.api.Message;
@@ -123,8 +124,8 @@ class MembershipTest {
             InetAddress[] listed = {
                 InetAddress.ofLiteral(own), InetAddress.ofLiteral("::1"), InetAddress.ofLiteral("127.0.0." + (3 - node))
             };
-            GossipConfig config = new GossipConfig(own, port, own, 0, List.of("all.test:" + port));
-            with(TestMember.start("n" + node, 1, config, TestMember.SECRET,
+            with(TestMember.start("n" + node, 1, new HostPort(own, port), List.of("all.test:" + port),
+                    TestMember.SECRET,
                     host -> host.equals("all.test") ? listed : new InetAddress[] {InetAddress.ofLiteral(host)}));
         }
 

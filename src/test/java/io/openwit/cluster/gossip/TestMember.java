@@ -3,6 +3,7 @@ package io.openwit.cluster.gossip;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView.Sighting;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
@@ -38,14 +39,14 @@ final class TestMember {
     static TestMember start(String node, long epoch, int port, SharedSecret secret, Integer... seeds)
             throws IOException {
         List<String> addresses = Stream.of(seeds).map(seed -> "127.0.0.1:" + seed).toList();
-        GossipConfig config = new GossipConfig("127.0.0.1", port, "127.0.0.1", 0, addresses);
-        return start(node, epoch, config, secret, InetAddress::getAllByName);
+        return start(node, epoch, new HostPort("127.0.0.1", port), addresses, secret, InetAddress::getAllByName);
     }
 
     static TestMember start(
-            String node, long epoch, GossipConfig config, SharedSecret secret, HostAddresses.Resolver resolver)
+            String node, long epoch, HostPort listen, List<String> seeds, SharedSecret secret,
+            HostAddresses.Resolver resolver)
             throws IOException {
-        TestMember member = new TestMember(node, epoch, config, secret, resolver);
+        TestMember member = new TestMember(node, epoch, listen, seeds, secret, resolver);
         member.membership.join();
         return member;
     }
@@ -55,11 +56,14 @@ final class TestMember {
     }
 
     private TestMember(
-            String node, long epoch, GossipConfig config, SharedSecret secret, HostAddresses.Resolver resolver)
+            String node, long epoch, HostPort listen, List<String> seeds, SharedSecret secret,
+            HostAddresses.Resolver resolver)
             throws IOException {
         this.secret = secret;
-        membership = Membership.open(
-                config,
+        membership = new Membership(
+                listen,
+                new HostPort(listen.host(), 0),
+                seeds,
                 self(node, epoch, MemberState.JOINING),
                 () -> this.secret,
                 new SystemClocks(),

@@ -69,12 +69,9 @@ public final class CommitRun extends PlayedClient {
                 return new Outcome.Accepted(batch.header().rows(), 0, 0, "");
             };
             run.read(new KafkaSource(
-                    new KafkaConfig(
-                            List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
+                    KafkaKeys.of(true, 1 << 20, Duration.ofMillis(1)),
+                    List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
                                     false)),
-                            true,
-                            1 << 20,
-                            Duration.ofMillis(1)),
                     run,
                     door.gateway,
                     new InputLetters(new FileDisk(), directory, Kind.RECORDS, 1 << 20, door.telemetry),

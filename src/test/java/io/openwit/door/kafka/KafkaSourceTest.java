@@ -325,7 +325,8 @@ abstract class KafkaSourceTest {
     private Running run(String brokers) throws KafkaFailure {
         KafkaClient kafka = around.apply(open(brokers));
         Running started = new Running(new KafkaSource(
-                new KafkaConfig(rules(), fromEarliest, MAX_BYTES, Duration.ofMillis(100)),
+                KafkaKeys.of(fromEarliest, MAX_BYTES, Duration.ofMillis(100)),
+                rules(),
                 kafka,
                 door.gateway,
                 letters,

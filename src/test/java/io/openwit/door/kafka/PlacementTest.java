@@ -18,9 +18,8 @@ class PlacementTest {
     private final DoorFixture door = new DoorFixture();
     private final PlayedClient client = new PlayedClient();
     private final Placement placement = new Placement(
-            new KafkaConfig(
-                    List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)), true,
-                    1, Duration.ofSeconds(1)),
+            KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
+            List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
             client,
             new LostRecords(door.telemetry),
             door.clocks,

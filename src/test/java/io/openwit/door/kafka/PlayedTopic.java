@@ -3,6 +3,7 @@ package io.openwit.door.kafka;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.deadletter.InputLetters.Kind;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.Signal;
 import io.openwit.door.DoorFixture;
 import java.io.IOException;
@@ -49,13 +50,10 @@ public final class PlayedTopic extends PlayedClient {
             DoorFixture door, Path directory, Signal signal, PayloadFormat format, byte[] value) throws IOException {
         PlayedTopic topic = new PlayedTopic(signal, value);
         InputLetters letters = new InputLetters(new FileDisk(), directory, Kind.RECORDS, 64 << 20, door.telemetry);
-        KafkaConfig config = new KafkaConfig(
-                List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false)),
-                true,
-                DoorFixture.MAX_REQUEST_BYTES,
-                Duration.ofMillis(1));
+        Settings keys = KafkaKeys.of(true, DoorFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
+        List<TopicRule> rules = List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false));
         try (KafkaSource source = new KafkaSource(
-                config, topic, door.gateway, letters, door.clocks, door.telemetry, door.virtualThreads)) {
+                keys, rules, topic, door.gateway, letters, door.clocks, door.telemetry, door.virtualThreads)) {
             long began = System.nanoTime();
             while (!topic.committed) {
                 source.step();

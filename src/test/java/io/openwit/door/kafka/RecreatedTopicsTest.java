@@ -28,11 +28,8 @@ class RecreatedTopicsTest {
 
     private Placement placement(boolean fromEarliest) {
         return new Placement(
-                new KafkaConfig(
-                        List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
-                        fromEarliest,
-                        1,
-                        Duration.ofSeconds(1)),
+                KafkaKeys.of(fromEarliest, 1, Duration.ofSeconds(1)),
+                List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
                 client,
                 new LostRecords(door.telemetry),
                 door.clocks,

@@ -12,6 +12,7 @@ import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.door.DoorKeys;
 import io.openwit.gateway.FakeClocks;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
@@ -36,6 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests access: tokens, the tokens file, and the headers of requests.
 class TokensTest {
+    private static final AccessHeaders HEADERS = new AccessHeaders(DoorKeys.of());
+
     private static final TenantId ACME = new TenantId("acme");
     private static final Duration CHECK = Duration.ofNanos(ReloadedFiles.CHECK_NANOS);
 
@@ -209,7 +212,7 @@ class TokensTest {
 
     @Test
     void theTenantComesFromTheTokenInEitherHeader() throws Exception {
-        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
 
         for (Map<String, String> headers : List.of(
                 Map.of("authorization", "Bearer secret-1"),
@@ -229,7 +232,7 @@ class TokensTest {
 
     @Test
     void strangersForeignTenantsAndForeignSignalsAreRefusedEachInItsWay() throws Exception {
-        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
 
         assertThat(refusal(authenticator, Map.of(), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
         assertThat(refusal(authenticator, Map.of("authorization", "Bearer wrong"), Signal.LOGS))
@@ -245,7 +248,7 @@ class TokensTest {
 
     @Test
     void basicCredentialsWithoutATokenAreRefusedAndNotRepeated() throws Exception {
-        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
 
         for (String header : List.of(
                 basic("secret-1:wrong"), basic("acme:secret-2"), basic("secret-1"), basic(":"), "Basic secret-1",
@@ -260,7 +263,7 @@ class TokensTest {
     @Test
     void theBasicCredentialsOfAProxyDoNotHideACertificate() throws Exception {
         Authenticator authenticator =
-                new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), AccessHeaders.DEFAULT);
+                new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), HEADERS);
 
         Map.of("proxy:password", "acme", "proxy:secret-2", "other").forEach((credentials, tenant) -> assertThat(
                 authenticator.authenticate(certified("acme", Map.of("authorization", basic(credentials))), null))
@@ -294,7 +297,7 @@ class TokensTest {
     @Test
     void aCertificateWithTheNameOfATenantCountsAsItsToken() throws Exception {
         TokenFile tokens = open("web-1 secret-1 acme", "web-2 secret-2 other");
-        Authenticator authenticator = new Authenticator(tokens, AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(tokens, HEADERS);
 
         assertThat(authenticator.authenticate(certified("acme", Map.of()), Signal.LOGS))
                 .isInstanceOfSatisfying(Known.class, known -> {
@@ -313,7 +316,7 @@ class TokensTest {
     /// The tokens of a tenant are removed to end its access. Its quota often stays in the file.
     @Test
     void aCertificateWithoutACommonNameIsToldSo() throws Exception {
-        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
 
         assertThat(authenticator.authenticate(certified("", Map.of()), Signal.LOGS))
                 .isInstanceOfSatisfying(Authentication.Refused.class, refused -> assertThat(refused.outcome().detail())
@@ -324,7 +327,7 @@ class TokensTest {
     void aQuotaAloneGivesACertificateNoAccess() throws Exception {
         Files.writeString(file, "tokens: []\nquotas: {acme: {connections: 1}}");
         TokenFile tokens = TokenFile.open(file, clocks, telemetry);
-        Authenticator authenticator = new Authenticator(tokens, AccessHeaders.DEFAULT);
+        Authenticator authenticator = new Authenticator(tokens, HEADERS);
 
         assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
     }
@@ -332,7 +335,7 @@ class TokensTest {
     @Test
     void aTokenCountsMoreThanTheCertificateOfTheConnection() throws Exception {
         Authenticator authenticator =
-                new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), AccessHeaders.DEFAULT);
+                new Authenticator(open("web-1 secret-1 acme", "web-2 secret-2 other"), HEADERS);
 
         assertThat(authenticator.authenticate(
                 certified("acme", Map.of("authorization", "Bearer secret-2")), Signal.LOGS))
@@ -345,7 +348,7 @@ class TokensTest {
 
     @Test
     void withoutAuthenticationTheHeaderNamesTheTenantAndABadNameIsMalformed() {
-        Authenticator open = new Authenticator(null, AccessHeaders.DEFAULT);
+        Authenticator open = new Authenticator(null, HEADERS);
 
         assertThat(open.authenticate(peer(name -> null), Signal.METRICS))
                 .isInstanceOfSatisfying(

@@ -9,10 +9,10 @@ import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
+import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.Rejects;
 import io.openwit.gateway.Routes;
-import io.openwit.gateway.access.AccessHeaders;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
@@ -31,9 +31,8 @@ final class RunningGateway {
 
     /// One worker, so that requests are read in the order of their arrival.
     private static final GatewayConfig CONFIG = new GatewayConfig(
-            1_000, 1 << 20, BATCH_TIMEOUT, 32 << 20, 1_000, 1 << 20, 1, GatewayConfig.DEFAULT_MAX_OPEN_BATCHES,
-            GatewayConfig.DEFAULT_MAX_OPEN_BYTES, GatewayConfig.DEFAULT_SEND_ATTEMPTS,
-            GatewayConfig.DEFAULT_SEND_BACKOFF, AccessHeaders.DEFAULT, ReaderLimits.DEFAULT);
+            GatewayKeys.of(1_000, 1 << 20, BATCH_TIMEOUT, 32 << 20, 1_000), 1 << 20, ReaderLimits.DEFAULT,
+            GatewayConfig.Limits.of(1));
 
     private final SimulatedProcess process;
     private final BulkLinks links;

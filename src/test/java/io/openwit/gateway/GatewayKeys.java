@@ -1,0 +1,20 @@
+package io.openwit.gateway;
+
+import io.openwit.base.keys.Settings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// The keys of a gateway in a test.
+public final class GatewayKeys {
+    private GatewayKeys() {}
+
+    public static Settings of(int batchRows, long batchBytes, Duration timeout, long bufferBytes, int requests) {
+        return new Settings(List.of(), Map.of())
+                .with(GatewaySettings.BATCH_SIZE, batchRows, "test")
+                .with(GatewaySettings.BATCH_BYTES, batchBytes, "test")
+                .with(GatewaySettings.BATCH_TIMEOUT_MS, (int) timeout.toMillis(), "test")
+                .with(GatewaySettings.BUFFER_BYTES, bufferBytes, "test")
+                .with(GatewaySettings.BUFFER_MESSAGES, requests, "test");
+    }
+}
