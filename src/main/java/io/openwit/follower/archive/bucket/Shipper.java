@@ -224,7 +224,12 @@ public final class Shipper implements Stepper {
         if (isHurried && (failed == 0 || clocks.monotonicNanos() - roundBeganNanos >= SHORT_ROUND.toNanos())) {
             shipping.runSoon();
         }
-        if (shipping.isDue() && !shipping.step() && failed == 0) {
+        if (!isInRound && !shipping.isDue()) {
+            return false;
+        }
+        // A round goes on after an unchecked exception, for which the job would wait a whole period.
+        shipping.runSoon();
+        if (!shipping.step() && failed == 0) {
             shipping.after(ROUND.minusNanos(clocks.monotonicNanos() - roundBeganNanos));
         }
         return isInRound;

@@ -142,6 +142,20 @@ class ShipperTest {
     }
 
     @Test
+    void aRoundGoesOnAfterAnUncheckedExceptionAndDoesNotSpin() throws Exception {
+        append(ACME, "a");
+        store.killAfter = 1;
+        assertThatThrownBy(this::round).isInstanceOf(Killed.class);
+
+        for (int i = 0; i < 10; i++) {
+            shipper.step();
+        }
+
+        assertThat(shipper.step()).isFalse();
+        assertThat(shipped()).isEqualTo(appended);
+    }
+
+    @Test
     void manyTenantsShareOneObjectAndARoundWithoutRowsPutsNothing() throws Exception {
         round();
         for (int i = 0; i < 100; i++) {
