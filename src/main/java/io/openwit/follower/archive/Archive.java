@@ -3,6 +3,8 @@ package io.openwit.follower.archive;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
@@ -77,7 +79,7 @@ public final class Archive implements Stepper, AutoCloseable {
     /// Retention runs at least this often.
     private static final long RETENTION_NANOS = 600 * SECOND_NANOS;
     private static final long DAY_NANOS = 86_400 * SECOND_NANOS;
-    private static final long COMPACTION_PAUSE_NANOS = 60 * SECOND_NANOS;
+    private static final Backoff COMPACTION_RETRY = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
     private static final int FRAMES_PER_STEP = 64;
     private static final int FRAMES_PER_COMMIT = 65_536;
 
@@ -124,8 +126,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private long retentionNanos = Long.MIN_VALUE / 2;
 
     private boolean pastDaysNoted;
-    private long compactAtNanos;
-    private boolean compactionFailed;
+    private final Job compacting;
     private long commitAtNanos;
     private long nextCommitNanos;
     private volatile long archivedBytes;
@@ -147,6 +148,9 @@ public final class Archive implements Stepper, AutoCloseable {
         this.telemetry = telemetry;
         retention = new ArchiveRetention(config, disk, telemetry.alarms());
         compaction = new ArchiveCompaction(config, disk, telemetry, this::damaged);
+        compacting = Job.inRounds(Duration.ZERO, clocks, this::compact).retrying(COMPACTION_RETRY).alarm(
+                telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
+                        + "; the small files of past days are kept, and compaction is retried");
         gaps = new ArchiveGaps(config.dir(), disk, clocks, telemetry.alarms());
         stall = new ArchiveStall(config, clocks, random, telemetry.alarms());
         gapPolicy = new GapPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
@@ -158,7 +162,6 @@ public final class Archive implements Stepper, AutoCloseable {
         archivedBytes = readTo.bytes();
         commitAtNanos = clocks.monotonicNanos();
         nextCommitNanos = commitAtNanos;
-        compactAtNanos = commitAtNanos;
         pace = new Pace(GATHER, commitAtNanos);
     }
 
@@ -236,7 +239,7 @@ public final class Archive implements Stepper, AutoCloseable {
             nextCommitNanos = done + COMMIT_PAUSE * (done - now);
         }
         // Compaction runs only when the archive has no backlog.
-        boolean compacted = followed < FRAMES_PER_STEP && compact(now);
+        boolean compacted = followed < FRAMES_PER_STEP && compacting.step();
         if (followed > 0) {
             pace.worked(now);
         }
@@ -287,24 +290,12 @@ public final class Archive implements Stepper, AutoCloseable {
         days.forEach(beforeDeletion);
     }
 
-    private boolean compact(long now) {
-        if (now - compactAtNanos < 0) {
-            return false;
-        }
+    private boolean compact() throws IOException {
         try {
-            boolean worked = compaction.step();
-            if (compactionFailed) {
-                compactionFailed = false;
-                telemetry.alarms().clear(Alarm.ARCHIVE_COMPACTION_FAILING);
-            }
-            return worked;
+            return compaction.step();
         } catch (IOException e) {
             compaction.abandon();
-            compactAtNanos = now + COMPACTION_PAUSE_NANOS;
-            compactionFailed = true;
-            telemetry.alarms().raise(Alarm.ARCHIVE_COMPACTION_FAILING, config.dir() + ": " + e.getMessage()
-                    + "; the small files of past days are kept, and compaction is retried");
-            return false;
+            throw e;
         }
     }
 

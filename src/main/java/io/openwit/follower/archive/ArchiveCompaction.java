@@ -117,11 +117,8 @@ final class ArchiveCompaction implements Closeable {
 
         @Override
         public void close() throws IOException {
-            try (out) {
-                DiskFile open = in;
-                if (open != null) {
-                    open.close();
-                }
+            try (out; DiskFile _ = in) {
+                in = null;
             }
         }
     }

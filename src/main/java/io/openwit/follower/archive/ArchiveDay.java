@@ -9,7 +9,6 @@ import io.openwit.base.disk.Volume;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
 import io.openwit.follower.archive.CatalogueEntry.LeftOut;
@@ -189,16 +188,7 @@ final class ArchiveDay implements Closeable {
                 : note.message(header.signal(), origin, frame.rowsCrc32c());
         write(stream, ByteBuffer.wrap(noteBytes), origin, rows.duplicate());
         long length = stream.length - offset;
-        add(new Archived(
-                stream.file,
-                note.id(),
-                note.position(),
-                offset,
-                length,
-                note.rows(),
-                note.minTimeNanos(),
-                note.maxTimeNanos(),
-                note.arrivalNanos()));
+        add(note.entry(stream.file, offset, noteBytes.length));
         if (stream.length >= config.fileBytes()) {
             end(stream);
         }
@@ -293,32 +283,21 @@ final class ArchiveDay implements Closeable {
     public void close() throws IOException {
         writes.discard();
         IOException failed = null;
-        for (ArchiveStream stream : opened) {
-            DiskFile handle = stream.handle;
-            stream.handle = null;
-            failed = close(handle, failed);
-        }
-        opened.clear();
-        failed = close(volume, failed);
-        failed = close(catalogue, failed);
-        if (failed != null) {
-            throw failed;
-        }
-    }
-
-    private static @Nullable IOException close(
-            @Nullable Closeable file, @Nullable IOException before) {
-        try {
-            if (file != null) {
-                file.close();
+        try (catalogue; Volume _ = volume) {
+            for (ArchiveStream stream : List.copyOf(opened)) {
+                try {
+                    closeHandle(stream);
+                } catch (IOException e) {
+                    if (failed == null) {
+                        failed = e;
+                    } else {
+                        failed.addSuppressed(e);
+                    }
+                }
             }
-            return before;
-        } catch (IOException e) {
-            if (before == null) {
-                return e;
+            if (failed != null) {
+                throw failed;
             }
-            before.addSuppressed(e);
-            return before;
         }
     }
 

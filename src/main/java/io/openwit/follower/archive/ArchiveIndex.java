@@ -74,22 +74,8 @@ public final class ArchiveIndex implements Stepper {
         /// Whether nothing of this catalogue is in Postgres yet.
         boolean anew = true;
 
-        /// The last entry read; it begins at [#lastAt].
-        @Nullable
-        CatalogueEntry last;
-
-        long lastAt;
-
         Followed(LocalDate day) {
             this.day = day;
-        }
-
-        void add(CatalogueEntry entry, long at) {
-            if (!entry.equals(last)) {
-                catalogue.add(entry);
-            }
-            last = entry;
-            lastAt = at;
         }
     }
 
@@ -184,10 +170,10 @@ public final class ArchiveIndex implements Stepper {
             ArchiveReader.Judged judged = reader.judged(day);
             // Entries of the current day beyond its forced length can still be withdrawn.
             long bytes = judged.sure() > 0 ? Math.min(judged.sure(), file.size()) : file.size();
-            if (followed == null || !followed.day.equals(day) || !isContinued(file, followed)) {
+            if (followed == null || !followed.day.equals(day) || !followed.catalogue.isContinuedBy(file)) {
                 followed = new Followed(day);
             }
-            whole = CatalogueReader.read(file, followed.lastAt, bytes, followed::add);
+            whole = followed.catalogue.readOn(file, bytes, (_, _) -> {});
             // An incomplete entry that was never forced is no damage: it is being written, or the disk is full.
             if (whole < bytes && !judged.whole(new DayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
                 damaged.add(day);
@@ -208,17 +194,6 @@ public final class ArchiveIndex implements Stepper {
         long rows = files.stream().mapToLong(file -> file.rows).sum();
         told.put(day, new Told(whole, new Total(files.size(), rows)));
         return true;
-    }
-
-    /// Whether this is still the catalogue that was read before. It may have been rebuilt.
-    private static boolean isContinued(DiskFile file, Followed followed) throws IOException {
-        List<CatalogueEntry> there = new ArrayList<>();
-        CatalogueReader.read(
-                file,
-                followed.lastAt,
-                followed.lastAt + CatalogueFormat.MAX_ENTRY_BYTES,
-                (entry, _) -> there.add(entry));
-        return !there.isEmpty() && there.getFirst().equals(followed.last);
     }
 
     private void tell(Followed followed, Path folder) throws IOException {

@@ -143,7 +143,7 @@ public final class ArchiveVerifier {
     /// @param noted its note and its messages, from position to limit
     public static void verify(Signal signal, Archived batch, ByteBuffer noted) throws MalformedBatchException {
         ByteBuffer messages = ArchivedStream.messages(batch, noted);
-        byte[] note = BatchNote.of(batch, messages.remaining()).message(signal, messages);
+        byte[] note = BatchNote.at(noted).message(signal);
         if (!noted.slice(noted.position(), noted.remaining() - messages.remaining()).equals(ByteBuffer.wrap(note))) {
             throw new MalformedBatchException("the note of batch " + batch.id() + " is damaged");
         }

@@ -33,18 +33,6 @@ record BatchNote(
     private static final int FIELDS = 8;
     private static final int PIECE_BYTES = 1 << 20;
 
-    /// The note of a batch that is in the catalogue.
-    static BatchNote of(Archived entry, int bytes) {
-        return new BatchNote(
-                entry.id(),
-                entry.position(),
-                entry.rows(),
-                bytes,
-                entry.arrivalNanos(),
-                entry.minTimeNanos(),
-                entry.maxTimeNanos());
-    }
-
     /// The encoded note.
     ///
     /// @param messages the batch's messages in pieces, each from position to limit
@@ -57,6 +45,12 @@ record BatchNote(
     byte[] message(Signal signal, ByteBuffer origin, int rowsCrc32c) {
         String text = text();
         return message(signal, text, Crc32cMath.join(checksum(text, origin), rowsCrc32c, bytes - origin.remaining()));
+    }
+
+    /// The catalogue entry of the batch.
+    Archived entry(int file, long offset, int noteBytes) {
+        return new Archived(
+                file, id, position, offset, (long) noteBytes + bytes, rows, minTimeNanos, maxTimeNanos, arrivalNanos);
     }
 
     private static byte[] message(Signal signal, String text, int checksum) {
@@ -84,16 +78,7 @@ record BatchNote(
     record Found(BatchNote note, int noteBytes, int checksum) {
         /// The catalogue entry of the batch.
         Archived entry(int file, long offset) {
-            return new Archived(
-                    file,
-                    note.id,
-                    note.position,
-                    offset,
-                    (long) noteBytes + note.bytes,
-                    note.rows,
-                    note.minTimeNanos,
-                    note.maxTimeNanos,
-                    note.arrivalNanos);
+            return note.entry(file, offset, noteBytes);
         }
 
         /// Returns the batch's messages and checks them.

@@ -6,7 +6,6 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -36,11 +35,7 @@ final class CatalogueRebuild {
             Writer writer = new Writer(file);
             scan = new DayScan(disk, dir, _ -> true, last, writer::add, found -> damage.accept(
                     found.file() + " is damaged at " + found.offset() + ": " + found.what()));
-            try {
-                scan.run();
-            } catch (UncheckedIOException e) {
-                throw requireNonNull(e.getCause());
-            }
+            scan.run();
             writer.flush();
             file.force();
         }
@@ -87,13 +82,9 @@ final class CatalogueRebuild {
             buffer.put(CatalogueFormat.MAGIC);
         }
 
-        void add(CatalogueEntry entry) {
-            try {
-                if (buffer.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
-                    flush();
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+        void add(CatalogueEntry entry) throws IOException {
+            if (buffer.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
+                flush();
             }
             CatalogueFormat.write(entry, buffer);
         }

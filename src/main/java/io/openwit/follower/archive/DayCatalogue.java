@@ -14,6 +14,7 @@ import io.openwit.follower.archive.CatalogueEntry.LeftOut;
 import io.openwit.follower.archive.CatalogueEntry.Merged;
 import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,10 @@ final class DayCatalogue {
     /// The files that were merged or erased, by number.
     private final Map<Integer, Listed> gone = new HashMap<>();
     private int nextFile;
+
+    /// The last entry that [#readOn] has read, with its offset.
+    private @Nullable CatalogueEntry lastEntry;
+    private long lastOffset;
 
     /// A file, as described by the entries read so far.
     static final class Listed {
@@ -177,6 +183,28 @@ final class DayCatalogue {
 
     DayCatalogue(Predicate<Key> withBatches) {
         this.withBatches = withBatches;
+    }
+
+    /// Adds the entries behind those of earlier calls.
+    ///
+    /// @param added receives each of them with its offset
+    /// @return the end of the last valid entry within the limit; 0 if the file is not a catalogue
+    long readOn(DiskFile file, long limit, ObjLongConsumer<CatalogueEntry> added) throws IOException {
+        return CatalogueReader.read(file, lastOffset, limit, (entry, offset) -> {
+            if (offset > lastOffset) {
+                add(entry);
+                lastEntry = entry;
+                lastOffset = offset;
+                added.accept(entry, offset);
+            }
+        });
+    }
+
+    /// Whether this is still the file that [#readOn] has read. It may have been rebuilt.
+    boolean isContinuedBy(DiskFile file) throws IOException {
+        ByteBuffer last = ByteBuffer.allocate(CatalogueFormat.MAX_ENTRY_BYTES);
+        file.read(last, lastOffset);
+        return lastEntry == null || lastEntry.equals(CatalogueFormat.read(last.flip()));
     }
 
     void add(CatalogueEntry entry) {

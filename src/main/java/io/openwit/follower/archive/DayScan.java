@@ -37,12 +37,16 @@ final class DayScan {
     private final Path dir;
     private final Predicate<Key> wanted;
     private final @Nullable BatchId last;
-    private final Consumer<CatalogueEntry> entries;
+    private final Entries entries;
     private final Consumer<ArchiveDamage> damages;
     private final List<Path> redundant = new ArrayList<>();
     private final Map<Path, Long> cuts = new HashMap<>();
     private final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
     private int files;
+
+    interface Entries {
+        void accept(CatalogueEntry entry) throws IOException;
+    }
 
     /// @param wanted selects the streams to scan
     /// @param last batches of this node after this one are read from the WAL again and are skipped here; null if
@@ -53,7 +57,7 @@ final class DayScan {
             Path dir,
             Predicate<Key> wanted,
             @Nullable BatchId last,
-            Consumer<CatalogueEntry> entries,
+            Entries entries,
             Consumer<ArchiveDamage> damages) {
         this.disk = disk;
         this.dir = dir;
@@ -143,7 +147,7 @@ final class DayScan {
 
     /// @return whether the stream is complete and has its end mark
     private boolean scan(
-            Path path, ArchivedStream stream, TenantId tenant, Signal signal, Consumer<CatalogueEntry> into)
+            Path path, ArchivedStream stream, TenantId tenant, Signal signal, Entries into)
             throws IOException {
         byte[] schema = Schemas.schemaMessage(signal);
         long size = stream.size();

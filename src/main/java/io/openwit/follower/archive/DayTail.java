@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Follows the catalogue of one day while the archive writes, merges and erases. It says where the batches after a
 /// [Mark] are, and keeps only the day's files in memory. It changes nothing.
@@ -40,8 +39,6 @@ public final class DayTail {
     private Mark done;
     private Mark scanned = Mark.START;
     private boolean hasMetDone;
-    private @Nullable CatalogueEntry lastEntry;
-    private long lastOffset;
     private boolean isOpen;
     private boolean isDamaged;
     private long bytesLeft;
@@ -90,7 +87,7 @@ public final class DayTail {
         boolean isNoted = isOpen && reader.presentDay().equals(Optional.of(date));
         try (DiskFile file = disk.openForReading(catalogue())) {
             long limit = isNoted ? judged.sure() : file.size();
-            if (!continues(file)) {
+            if (!files.isContinuedBy(file)) {
                 forget();
             }
             scan(file, limit);
@@ -107,24 +104,16 @@ public final class DayTail {
         }
     }
 
-    private boolean continues(DiskFile file) throws IOException {
-        ByteBuffer last = ByteBuffer.allocate(CatalogueFormat.MAX_ENTRY_BYTES);
-        file.read(last, lastOffset);
-        return lastEntry == null || lastEntry.equals(CatalogueFormat.read(last.flip()));
-    }
-
     private void forget() {
         files = new DayCatalogue(DayCatalogue.SUMS);
         scanned = Mark.START;
         hasMetDone = false;
-        lastEntry = null;
         bytesLeft = 0;
         rowsLeft = 0;
     }
 
     private void scan(DiskFile file, long limit) throws IOException {
-        CatalogueReader.read(file, scanned.bytes, limit, (entry, offset) -> {
-            files.add(entry);
+        files.readOn(file, limit, (entry, offset) -> {
             if (offset >= done.bytes && entry instanceof Archived batch) {
                 oldestNanos = bytesLeft == 0 ? batch.arrivalNanos() : oldestNanos;
                 bytesLeft += batch.length();
@@ -132,8 +121,6 @@ public final class DayTail {
             }
             scanned = after(scanned, entry, offset);
             hasMetDone |= scanned.equals(done);
-            lastEntry = entry;
-            lastOffset = offset;
         });
     }
 
@@ -156,7 +143,7 @@ public final class DayTail {
         try (DiskFile file = disk.openForReading(catalogue())) {
             long limit = Math.min(scanned.bytes, done.bytes + MAX_SLICE_CATALOGUE_BYTES);
             CatalogueReader.read(file, done.bytes, limit, (entry, _) -> entries.add(entry));
-            if (entries.isEmpty() || !continues(file)) {
+            if (entries.isEmpty() || !files.isContinuedBy(file)) {
                 forget();
                 throw new IOException(catalogue() + " has changed, or is damaged at " + done.bytes);
             }

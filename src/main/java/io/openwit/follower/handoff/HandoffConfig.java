@@ -61,25 +61,6 @@ public record HandoffConfig(
                 compression, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /// With LZ4 and the largest window.
-    public HandoffConfig(
-            FlightEndpoint endpoint,
-            Optional<Path> tokenFile,
-            Acknowledge acknowledge,
-            int streamBatches,
-            long maxInFlightBytes,
-            Duration answerTimeout) {
-        this(
-                endpoint,
-                tokenFile,
-                acknowledge,
-                streamBatches,
-                maxInFlightBytes,
-                answerTimeout,
-                Handoff.MAX_WINDOW,
-                Compression.LZ4);
-    }
-
     /// With the defaults for everything but the endpoint.
     public static HandoffConfig to(FlightEndpoint endpoint) {
         return new HandoffConfig(
@@ -88,7 +69,9 @@ public record HandoffConfig(
                 Acknowledge.PER_BATCH,
                 DEFAULT_STREAM_BATCHES,
                 DEFAULT_MAX_IN_FLIGHT_BYTES,
-                DEFAULT_ANSWER_TIMEOUT);
+                DEFAULT_ANSWER_TIMEOUT,
+                Handoff.MAX_WINDOW,
+                Compression.LZ4);
     }
 
     /// The same endpoint with the certificates and proxies of an output, which are opened after the configuration.

@@ -16,6 +16,7 @@ import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
+import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.TestBatches;
@@ -473,7 +474,8 @@ class ArchiveFilesTest {
             throws Exception {
         HandoffConfig config = new HandoffConfig(
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
-                Duration.ofSeconds(3));
+                Duration.ofSeconds(3),
+                Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         BatchSource source =
                 new ArchiveRestore(reader(), selection, RestoreShare.all(), Target.storage(config, new RealClocks()));
         return ArchiveRestore.toStorage(source, config.endpoint(), new FileDisk(), state(), answered -> {

@@ -290,7 +290,8 @@ class HandoffTest {
         append(TestBatches.logs(new TenantId("other"), "other"));
         append(TestBatches.of(Signal.TRACES, new TenantId("other"), "other span"));
 
-        start(new HandoffConfig(endpoint(), Optional.empty(), Acknowledge.PER_BATCH, 4, 1, Duration.ofSeconds(60)));
+        start(new HandoffConfig(endpoint(), Optional.empty(), Acknowledge.PER_BATCH, 4, 1, Duration.ofSeconds(60),
+                Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
 
         awaitStored();
         List<String> order = storage.received().stream().map(batch -> batch.texts().getFirst()).toList();
@@ -355,7 +356,8 @@ class HandoffTest {
                     Acknowledge.PER_BATCH,
                     2,
                     1 << 20,
-                    Duration.ofMillis(300)));
+                    Duration.ofMillis(300),
+                    Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
             append(TestBatches.logs(ACME, "a"));
             awaitStored();
             proxy.forgetConnections();
@@ -933,7 +935,8 @@ class HandoffTest {
         append(TestBatches.logs(ACME, "a"));
 
         start(new HandoffConfig(
-                endpoint(), Optional.of(token), Acknowledge.PER_BATCH, 4, 1 << 20, Duration.ofSeconds(5)));
+                endpoint(), Optional.of(token), Acknowledge.PER_BATCH, 4, 1 << 20, Duration.ofSeconds(5),
+                Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
 
         awaitStored();
         assertThat(storage.tokens()).containsExactly("Bearer first", "Bearer second");
@@ -966,7 +969,8 @@ class HandoffTest {
     }
 
     private HandoffConfig withTimeout(Acknowledge acknowledge, Duration answerTimeout) {
-        return new HandoffConfig(endpoint(), Optional.empty(), acknowledge, 4, 1 << 20, answerTimeout);
+        return new HandoffConfig(endpoint(), Optional.empty(), acknowledge, 4, 1 << 20, answerTimeout,
+                Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
     }
 
     private void open(HandoffConfig config) throws IOException {

@@ -119,7 +119,8 @@ class RepeatedResourceTest {
                     ByteBuffer.wrap(Schemas.endMark()));
             HandoffConfig config = new HandoffConfig(
                     new FlightEndpoint("127.0.0.1", port), Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20,
-                    Duration.ofMinutes(5));
+                    Duration.ofMinutes(5),
+                    Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
             assertThat(Redrives.all(config, letters, clocks).stored()).isEqualTo(List.of(id));
             System.exit(0);
         }

@@ -1,7 +1,5 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.follower.resend.AnsweredBatches;
-import io.openwit.follower.output.WalReplay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -12,6 +10,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.output.WalReplay;
+import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
@@ -368,7 +368,8 @@ class WalReplayTest {
             configs.put(
                     new Destination(name, endpoint),
                     new HandoffConfig(
-                            endpoint, Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20, Duration.ofSeconds(10)));
+                            endpoint, Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20, Duration.ofSeconds(10),
+                            Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
         });
         FileDisk disk = new FileDisk();
         Map<Destination, Target> targets = new LinkedHashMap<>();

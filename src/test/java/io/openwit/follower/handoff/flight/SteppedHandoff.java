@@ -46,7 +46,8 @@ public final class SteppedHandoff implements AutoCloseable {
                 HandoffConfig.Acknowledge.PER_BATCH,
                 HandoffConfig.DEFAULT_STREAM_BATCHES,
                 MAX_IN_FLIGHT_BYTES,
-                answerTimeout);
+                answerTimeout,
+                Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         Follower follower = wal.follower(to.follower(), true);
         Recipient storage = new Recipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
         Backlog<FlightDelivery> backlog = new Backlog<>(follower, storage, config.maxBatches(), letters, Runnable::run);
