@@ -151,7 +151,7 @@ public final class Archive implements Stepper, AutoCloseable {
         compacting = Job.inRounds(Duration.ZERO, clocks, this::compact).retrying(COMPACTION_RETRY).alarm(
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
                         + "; the small files of past days are kept, and compaction is retried");
-        gaps = new ArchiveGaps(config.dir(), disk, clocks, telemetry.alarms());
+        gaps = new ArchiveGaps(config.dir(), disk, telemetry.alarms());
         stall = new ArchiveStall(config, clocks, random, telemetry.alarms());
         gapPolicy = new GapPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
         if (config.onLag() == ArchiveConfig.OnLag.GAP) {
@@ -330,7 +330,6 @@ public final class Archive implements Stepper, AutoCloseable {
         } finally {
             closeFiles();
             compaction.abandon();
-            uniqueRows.close();
         }
     }
 
@@ -418,7 +417,7 @@ public final class Archive implements Stepper, AutoCloseable {
             if (end <= first || end < advanced.bytes()) {
                 return;
             }
-            gap = gaps.leave(first, end);
+            gap = ArchiveGap.leave(disk, config.dir(), first, end, clocks);
             // From here on the gap is final. If the position cannot be forced at once, that is retried.
             leaving = gap;
             advanced = new WalPosition(end);

@@ -131,7 +131,10 @@ final class ArchiveDay implements Closeable {
         try {
             day.volume = forcedAtOnce ? disk.volume(dir).orElse(null) : null;
             DayRecovery recovery = new DayRecovery(disk, dir, catalogue, damage);
-            day.continueFrom(whole ? recovery.recover(sureBytes) : recovery.takeOver());
+            day.catalogueBytes = whole ? recovery.recover(sureBytes) : recovery.takeOver();
+            day.files = recovery.files;
+            day.streams.putAll(recovery.streams);
+            day.directoriesToSync.addAll(recovery.directoriesToSync);
         } catch (IOException | RuntimeException e) {
             day.close();
             throw e;
@@ -147,13 +150,6 @@ final class ArchiveDay implements Closeable {
         this.date = date;
         this.dir = dir;
         this.catalogue = catalogue;
-    }
-
-    private void continueFrom(DayRecovery.Found found) {
-        catalogueBytes = found.catalogueBytes();
-        files = found.files();
-        found.streams().forEach(stream -> streams.put(stream.key, stream));
-        directoriesToSync.addAll(found.directoriesToSync());
     }
 
     LocalDate date() {

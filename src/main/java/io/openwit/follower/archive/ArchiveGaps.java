@@ -1,7 +1,6 @@
 package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
@@ -17,7 +16,6 @@ final class ArchiveGaps {
 
     private final Path dir;
     private final Disk disk;
-    private final Clocks clocks;
     private final Alarms alarms;
     private final List<ArchiveGap> unlisted = new ArrayList<>();
 
@@ -27,10 +25,9 @@ final class ArchiveGaps {
     private long surelyListedTo;
 
     /// @param dir the directory `archive`
-    ArchiveGaps(Path dir, Disk disk, Clocks clocks, Alarms alarms) {
+    ArchiveGaps(Path dir, Disk disk, Alarms alarms) {
         this.dir = dir;
         this.disk = disk;
-        this.clocks = clocks;
         this.alarms = alarms;
     }
 
@@ -54,12 +51,7 @@ final class ArchiveGaps {
         say();
     }
 
-    /// Creates the file of a gap. The gap becomes effective when the archive's position has passed it; then call
-    /// [#add].
-    ArchiveGap leave(long first, long end) throws IOException {
-        return ArchiveGap.leave(disk, dir, first, end, clocks);
-    }
-
+    /// Called when the archive's position has passed the gap, which makes it effective.
     void add(ArchiveGap gap) {
         unlisted.add(gap);
         LOG.warning("archive gap: file=" + gap.file() + " bytes=" + gap.bytes()

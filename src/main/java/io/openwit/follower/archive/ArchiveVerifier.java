@@ -56,11 +56,7 @@ public final class ArchiveVerifier {
         Set<Path> read = new HashSet<>();
         ArchiveReader.Day day = reader.read(date, portion);
         day.damages().forEach(damages);
-        for (int attempt = 1;; attempt++) {
-            boolean last = attempt == ArchiveReader.MAX_ATTEMPTS;
-            if (verify(day, read, last, files) || last) {
-                return;
-            }
+        for (int attempt = 1; !verify(day, read, attempt == ArchiveReader.MAX_ATTEMPTS, files); attempt++) {
             // A listed file has disappeared: the node has deleted the day, or merged the file.
             day = reader.read(date, portion);
         }

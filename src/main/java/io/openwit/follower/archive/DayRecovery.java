@@ -31,17 +31,13 @@ final class DayRecovery {
     private final List<ArchiveStream> known = new ArrayList<>();
 
     /// The streams that can be continued, the one that was begun first at the front.
-    private final Map<Key, ArchiveStream> streams = new LinkedHashMap<>();
+    final Map<Key, ArchiveStream> streams = new LinkedHashMap<>();
 
-    private final Set<Path> directoriesToSync = new LinkedHashSet<>();
-    private int files;
+    /// Files were deleted in these directories.
+    final Set<Path> directoriesToSync = new LinkedHashSet<>();
 
-    /// Where the day continues.
-    ///
-    /// @param files the number of the next file
-    /// @param streams those that can be continued
-    /// @param directoriesToSync files were deleted in them
-    record Found(long catalogueBytes, int files, List<ArchiveStream> streams, Set<Path> directoriesToSync) {}
+    /// The number of the next file.
+    int files;
 
     /// @param catalogue borrowed
     /// @param damage receives a one-line description of each damage found
@@ -66,7 +62,8 @@ final class DayRecovery {
     /// Truncates the catalogue and the streams to what was forced, and deletes the files that were begun later.
     ///
     /// @param sureBytes as for [ArchiveDay#open]
-    Found recover(long sureBytes) throws IOException {
+    /// @return the length of the catalogue
+    long recover(long sureBytes) throws IOException {
         long catalogueBytes = learn(sureBytes);
         if (catalogueBytes == 0) {
             catalogue.truncate(0);
@@ -80,28 +77,26 @@ final class DayRecovery {
         if (sureBytes == ArchiveDay.ALL) {
             // The day was closed earlier. Its streams stay unchanged, and new ones are begun.
             streams.clear();
-            return found(catalogueBytes);
+            return catalogueBytes;
         }
         removeUnknownFiles();
         for (ArchiveStream stream : known) {
             cut(stream);
         }
-        return found(catalogueBytes);
+        return catalogueBytes;
     }
 
     /// Continues with a rebuilt catalogue, in the streams that are complete.
-    Found takeOver() throws IOException {
+    ///
+    /// @return the length of the catalogue
+    long takeOver() throws IOException {
         long catalogueBytes = learn(ArchiveDay.ALL);
         for (ArchiveStream stream : List.copyOf(streams.values())) {
             if (disk.size(stream.path) != stream.length) {
                 streams.remove(stream.key);
             }
         }
-        return found(catalogueBytes);
-    }
-
-    private Found found(long catalogueBytes) {
-        return new Found(catalogueBytes, files, List.copyOf(streams.values()), directoriesToSync);
+        return catalogueBytes;
     }
 
     /// @return the end of the last valid entry within the limit

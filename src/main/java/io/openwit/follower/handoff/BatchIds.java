@@ -53,9 +53,4 @@ public final class BatchIds {
     public long size() {
         return size;
     }
-
-    public void clear() {
-        runs.clear();
-        size = 0;
-    }
 }

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reads batches from the WAL, new ones and those that are sent again. Owned by the handoff's thread.
-public final class BatchReader implements AutoCloseable {
+public final class BatchReader {
     private final Follower follower;
     private final UniqueRows uniqueRows = new UniqueRows();
 
@@ -174,10 +174,5 @@ public final class BatchReader implements AutoCloseable {
         } catch (MalformedBatchException _) {
             return new ChosenRows(frame.lentRows(), count); // opening them shows an operator the same error
         }
-    }
-
-    @Override
-    public void close() {
-        uniqueRows.close();
     }
 }

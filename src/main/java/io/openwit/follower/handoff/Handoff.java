@@ -196,7 +196,6 @@ public final class Handoff implements Stepper, AutoCloseable {
             request.result.complete(new SetAside.Refused("as the node is stopping"));
         }
         wire.close();
-        reader.close();
         backlog.recordDamage();
         if (window.done() > committed) {
             follower.commit();

@@ -32,8 +32,8 @@ public record KeptBatch(
     public KeptBatch without(BitSet taken) throws IOException {
         BitSet left = allRows();
         left.andNot(taken);
-        try (UniqueRows filter = new UniqueRows()) {
-            return with(filter.of(signal, sealed.duplicate(), left, Selection.ALL));
+        try {
+            return with(new UniqueRows().of(signal, sealed.duplicate(), left, Selection.ALL));
         } catch (MalformedBatchException e) {
             throw new IOException("the rows of batch " + id + " cannot be opened again", e);
         }

@@ -66,7 +66,7 @@ public final class Resend {
     ///
     /// @throws IOException the source, a recipient, the state or the listener has failed
     public Counts run(BatchSource source) throws IOException, InterruptedException {
-        try (filter) {
+        try {
             source.read(this);
             awaitAnswers();
             return counts();

@@ -29,31 +29,30 @@ class BatchReaderTest {
                 appendLarge(wal);
             }
             wal.restart(); // empties the tail, so that the rows come from the files
-            try (BatchReader reader = readerOf(wal)) {
-                List<ByteBuffer> read = new ArrayList<>();
-                List<byte[]> expected = new ArrayList<>();
-                for (int i = 0; i < 4; i++) {
-                    Frame frame = requireNonNull(reader.next(_ -> true));
-                    read.add(reader.lend(frame, Selection.ALL).sealed());
-                    expected.add(written(read.get(i)));
-                    if (i == 1) {
-                        reader.release();
-                    }
+            BatchReader reader = readerOf(wal);
+            List<ByteBuffer> read = new ArrayList<>();
+            List<byte[]> expected = new ArrayList<>();
+            for (int i = 0; i < 4; i++) {
+                Frame frame = requireNonNull(reader.next(_ -> true));
+                read.add(reader.lend(frame, Selection.ALL).sealed());
+                expected.add(written(read.get(i)));
+                if (i == 1) {
+                    reader.release();
                 }
-                // The third batch was read into the memory of the second, which had been released. The others had not.
-                assertThat(written(read.get(0))).isEqualTo(expected.get(0));
-                assertThat(written(read.get(2))).isEqualTo(expected.get(2));
-                assertThat(written(read.get(3))).isEqualTo(expected.get(3));
-                assertThat(written(read.get(1))).isNotEqualTo(expected.get(1));
             }
+            // The third batch was read into the memory of the second, which had been released. The others had not.
+            assertThat(written(read.get(0))).isEqualTo(expected.get(0));
+            assertThat(written(read.get(2))).isEqualTo(expected.get(2));
+            assertThat(written(read.get(3))).isEqualTo(expected.get(3));
+            assertThat(written(read.get(1))).isNotEqualTo(expected.get(1));
         }
     }
 
     /// Each batch has a segment, and therefore a chunk of the tail, of its own.
     @Test
     void rowsKeepTheirChunkOfTheTailUntilTheyAreReleased() throws Exception {
-        try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L));
-                BatchReader reader = readerOf(wal)) {
+        try (FollowedWal wal = new FollowedWal(directory, new TestClocks(1_000_000_000L))) {
+            BatchReader reader = readerOf(wal);
             appendLarge(wal);
             Frame first = requireNonNull(reader.next(_ -> true));
             ByteBuffer rows = first.lentRows();
