@@ -1,9 +1,6 @@
-package io.openwit.cli.bench;
+package io.openwit.cli.load;
 
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.LoadRun;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -22,7 +19,7 @@ public final class BenchLoad implements AutoCloseable {
     }
 
     /// @param threads closed with this load
-    BenchLoad(LoadOptions.Builder options, ExecutorService threads) {
+    public BenchLoad(LoadOptions.Builder options, ExecutorService threads) {
         this.threads = threads;
         SecureRandom random = new SecureRandom();
         run = new LoadRun(options.seed(random.nextLong()).build(), new SystemClocks(), threads, random);
