@@ -6,7 +6,7 @@ import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.cli.load.BenchLoad;
+import io.openwit.cli.bench.BenchLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;

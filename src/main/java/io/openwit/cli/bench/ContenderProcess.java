@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.Contender.Ports;
-import io.openwit.cli.load.BenchLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.config.SettingVariables;

@@ -10,7 +10,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.telemetry.JvmReadings;
 import io.openwit.cli.demo.BrokerProcess;
-import io.openwit.cli.load.BenchLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.node.KafkaComponent;

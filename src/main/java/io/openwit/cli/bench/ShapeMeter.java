@@ -6,7 +6,6 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.Contender.RowCounter;
 import io.openwit.cli.bench.ContenderProcess.CpuTime;
 import io.openwit.cli.bench.PeerFigures.Sample;
-import io.openwit.cli.load.BenchLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
 import java.io.IOException;

@@ -5,7 +5,6 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.BenchLoad;
 import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;

@@ -6,7 +6,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.load.BenchLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -18,6 +17,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -177,20 +179,28 @@ public final class Demo {
     /// @param isShown whether the progress is printed
     private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown)
             throws InterruptedException {
+        SecureRandom random = new SecureRandom();
         Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
         targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));
         targets.put(Protocol.HTTP, String.valueOf(node.doors().get("http")));
         if (broker != null) {
             targets.put(Protocol.KAFKA, broker.address());
         }
-        List<BenchLoad> loads = new ArrayList<>();
-        try {
-            targets.forEach((protocol, address) -> loads.add(new BenchLoad(amount.apply(load(protocol, address)))));
-            List<LoadRun> runs = loads.stream().map(BenchLoad::run).toList();
-            watch(runs, isShown);
-            return runs.stream().map(LoadRun::report).toList();
-        } finally {
-            loads.forEach(BenchLoad::close);
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<LoadRun> runs = targets.entrySet().stream()
+                    .map(target -> new LoadRun(
+                            amount.apply(load(target.getKey(), target.getValue(), random.nextLong())).build(),
+                            clocks,
+                            threads,
+                            random))
+                    .toList();
+            try {
+                runs.forEach(LoadRun::start);
+                watch(runs, isShown);
+                return runs.stream().map(LoadRun::report).toList();
+            } finally {
+                runs.forEach(LoadRun::close);
+            }
         }
     }
 
@@ -214,12 +224,13 @@ public final class Demo {
         }
     }
 
-    private static LoadOptions.Builder load(Protocol protocol, String address) {
+    private static LoadOptions.Builder load(Protocol protocol, String address, long seed) {
         return LoadOptions.to(address, protocol)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(protocol == Protocol.GRPC ? GRPC_CONNECTIONS : OTHER_CONNECTIONS)
                 // Two equal Kafka records are two events, so none is sent twice.
-                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES);
+                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES)
+                .seed(seed);
     }
 
     /// Prints the progress. On a terminal, each line replaces the last one.

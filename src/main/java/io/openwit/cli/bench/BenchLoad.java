@@ -1,6 +1,9 @@
-package io.openwit.cli.load;
+package io.openwit.cli.bench;
 
 import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -19,7 +22,7 @@ public final class BenchLoad implements AutoCloseable {
     }
 
     /// @param threads closed with this load
-    public BenchLoad(LoadOptions.Builder options, ExecutorService threads) {
+    BenchLoad(LoadOptions.Builder options, ExecutorService threads) {
         this.threads = threads;
         SecureRandom random = new SecureRandom();
         run = new LoadRun(options.seed(random.nextLong()).build(), new SystemClocks(), threads, random);
