@@ -15,7 +15,7 @@ import java.util.BitSet;
 
 /// Removes duplicates from the rows of a frame. Rows without duplicates keep their sealed bytes; the others are sealed
 /// again. Owned by one thread.
-public final class UniqueRows implements AutoCloseable {
+public final class UniqueRows {
     /// The memory for one batch that is opened and sealed again.
     public static final long MAX_BYTES = 512L << 20;
 
@@ -59,7 +59,4 @@ public final class UniqueRows implements AutoCloseable {
     private static SealedRows openOnce(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
         return new RowOpener(MAX_BYTES).open(signal, sealed);
     }
-
-    @Override
-    public void close() {}
 }

@@ -328,8 +328,8 @@ class TwoNodesTest {
         /// Sends some of the batches, as a restore of a part of the archive does.
         void restore(RunningStorage storage, Random random) throws Exception {
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port()));
-            try (Resender delivery = new FlightResender(config, RunningStorage.CLOCKS);
-                    UniqueRows unique = new UniqueRows()) {
+            try (Resender delivery = new FlightResender(config, RunningStorage.CLOCKS)) {
+                UniqueRows unique = new UniqueRows();
                 Follower archive = wal.reader();
                 for (Frame frame = archive.next(); frame != null; frame = archive.next()) {
                     int rows = frame.header().rows() - frame.duplicates();
