@@ -104,7 +104,7 @@ public final class PageJson {
             case Double number -> out.writeNumber(Math.rint(number * 1000) / 1000);
             case Optional<?> present -> write(out, present.orElseThrow());
             case Signal signal -> out.writeString(signal.label());
-            case TenantId _, NodeId _, BatchId _ -> out.writeString(value.toString());
+            case TenantId _,NodeId _,BatchId _ -> out.writeString(value.toString());
             case Record page -> {
                 out.writeStartObject();
                 writeFields(out, page);

@@ -67,7 +67,8 @@ final class ResendReport implements Resend.Listener {
             case Answer.Taken(KeptBatch batch) -> answeredRows += batch.rows();
             case Answer.Refused refusal when !refusal.isRejection() || source == Source.WAL_COPY ->
                 err.println((source == Source.ARCHIVE ? "refused: " : "not delivered: ") + refusal.why());
-            case Answer.Refused _,Answer.TakenInPart _,Answer.Unfinished _ -> {} // the sums show these
+            case Answer.Refused _,Answer.TakenInPart _,Answer.Unfinished _ -> {
+            } // the sums show these
         }
     }
 

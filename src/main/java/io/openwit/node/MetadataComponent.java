@@ -38,7 +38,8 @@ public final class MetadataComponent {
     /// Does not connect yet. An embedded Postgres starts at its first use, or at [#beginEmbedded].
     static MetadataComponent start(Wiring wiring) throws CommandException {
         long maxBytes = maxBytes(wiring);
-        if (wiring.config().isIsolated() && wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent()) {
+        if (wiring.config().isIsolated()
+                && wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent()) {
             // An embedded Postgres would take the batches and the erasures that are owed to the external one.
             return new MetadataComponent(
                     wiring, null, MetadataDatabase.absent("the node runs with --isolated"), maxBytes);

@@ -69,7 +69,8 @@ final class MetadataStart {
                     wiring.random());
             server = started;
             return prepared(
-                    new MetadataDatabase(started.connectionString(), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
+                    new MetadataDatabase(started.connectionString(),
+                            wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
         } catch (IOException | MetastoreConfigException e) {
             String why = "the embedded Postgres does not start: " + e.getMessage();
             failure = CommandException.failed(why, e);

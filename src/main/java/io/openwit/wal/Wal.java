@@ -152,7 +152,7 @@ public final class Wal implements AutoCloseable {
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end(), followers.farthest(found.end())));
         start = new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(),
-                        found.lastCrc());
+                found.lastCrc());
         writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
         writer.begin(clock.next(), found.doubtful());
         if (ofOriginal > 0) {

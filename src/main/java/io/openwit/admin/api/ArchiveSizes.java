@@ -20,7 +20,8 @@ import java.util.function.Function;
 /// @param data the data directory of this node
 /// @param others the index of another node's archive; empty if this node shares no Postgres
 public record ArchiveSizes(NodeId node, Path data, Optional<Function<NodeId, ArchiveTables>> others)
-        implements AdminRoute {
+        implements
+            AdminRoute {
     /// @param outputsWithGaps only the node itself knows them
     public record Size(String node, long days, long bytes, Optional<List<String>> outputsWithGaps) {}
 

@@ -66,7 +66,8 @@ public final class LetterPrinter {
             throw new IOException("another batch is being shown; try again when that has finished");
         }
         try {
-            reader.read(new RowOpener(MAX_OPENED_BYTES).open(letter.signal(), LetterStream.messages(letters.rows(letter))));
+            reader.read(
+                    new RowOpener(MAX_OPENED_BYTES).open(letter.signal(), LetterStream.messages(letters.rows(letter))));
         } catch (MalformedBatchException | MalformedRequestException e) {
             throw new IOException("batch " + letter.batch() + " cannot be opened: " + e.getMessage(), e);
         } finally {

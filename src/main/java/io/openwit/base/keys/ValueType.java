@@ -56,17 +56,18 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
 
     public static final ValueType<Path> PATH = ofText("a path", Path::of, Path::toString);
 
-    public static final ValueType<URI> HTTP_URL = ofText("http://HOST:PORT or https://HOST, without a password", text -> {
-        URI url = URI.create(text);
-        String host = Hosts.of(url);
-        if (!text.matches("https?://.*") || host == null || Hosts.credentialsOf(url).isPresent()) {
-            throw new IllegalArgumentException();
-        }
-        if (text.startsWith("https") && host.contains("_")) {
-            throw new WrongValueException(Hosts.NOT_FOR_TLS);
-        }
-        return url;
-    }, URI::toString);
+    public static final ValueType<URI> HTTP_URL =
+            ofText("http://HOST:PORT or https://HOST, without a password", text -> {
+                URI url = URI.create(text);
+                String host = Hosts.of(url);
+                if (!text.matches("https?://.*") || host == null || Hosts.credentialsOf(url).isPresent()) {
+                    throw new IllegalArgumentException();
+                }
+                if (text.startsWith("https") && host.contains("_")) {
+                    throw new WrongValueException(Hosts.NOT_FOR_TLS);
+                }
+                return url;
+            }, URI::toString);
 
     public static final ValueType<Integer> PORT = integer(0, 65_535);
 
@@ -141,8 +142,8 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
 
     /// This type with only the values that pass a check.
     public ValueType<T> where(Predicate<T> isValid) {
-        Reader<T> checking = (value, parts) ->
-                Optional.of(reader.read(value, parts)).filter(isValid).orElseThrow(IllegalArgumentException::new);
+        Reader<T> checking = (value, parts) -> Optional.of(reader.read(value, parts)).filter(isValid)
+                .orElseThrow(IllegalArgumentException::new);
         return new ValueType<>(form, checking, writer, secret);
     }
 

@@ -31,7 +31,8 @@ public final class Doors {
     /// @param name as in the `ready` line
     /// @param portKey the configuration key of the port
     /// @throws CommandException the address cannot be bound; the message names the key
-    public void open(String name, ConfigKey<?> portKey, String host, int port, Opening opening) throws CommandException {
+    public void open(String name, ConfigKey<?> portKey, String host, int port, Opening opening)
+            throws CommandException {
         try {
             int taken = opening.open();
             synchronized (this) {

@@ -81,7 +81,8 @@ public final class ShopTraffic implements AutoCloseable {
     public static List<String> settings(Path directory) throws IOException {
         Path quotas = Files.writeString(directory.resolve("quotas.yaml"), QUOTAS);
         return List.of(
-                AccessSettings.TOKENS_FILE.name() + "=" + quotas, RuleSettings.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
+                AccessSettings.TOKENS_FILE.name() + "=" + quotas,
+                RuleSettings.SCHEMAS.name() + "=" + ShopRequests.SCHEMAS);
     }
 
     /// Sends until the thread is interrupted. A slow node slows the traffic down.

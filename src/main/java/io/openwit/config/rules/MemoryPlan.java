@@ -173,7 +173,8 @@ public record MemoryPlan(
 
     private static long copyBytes(Config config) {
         boolean isOn =
-                config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && config.get(IngestSettings.WAL_COPY_URL).isPresent();
+                config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()
+                        && config.get(IngestSettings.WAL_COPY_URL).isPresent();
         return isOn ? COPY_HEAP_BYTES : 0;
     }
 

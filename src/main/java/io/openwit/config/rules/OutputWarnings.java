@@ -100,6 +100,7 @@ final class OutputWarnings {
                 ? Optional.empty()
                 : Optional.of(config.where(HANDOFF_ENABLED) + "handoff.enabled is false, and no output takes "
                         + String.join(" or ", missed) + ": the node accepts these rows, and "
-                        + (config.get(ArchiveSettings.ARCHIVE_ENABLED) ? "only the archive keeps them" : "discards them"));
+                        + (config.get(ArchiveSettings.ARCHIVE_ENABLED) ? "only the archive keeps them"
+                                : "discards them"));
     }
 }

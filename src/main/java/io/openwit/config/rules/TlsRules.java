@@ -47,8 +47,10 @@ public final class TlsRules {
     private static List<TlsKeys> doorsOfRole(Config config) {
         Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
         return DOORS.stream()
-                .filter(keys -> keys != GrpcSettings.GRPC_TLS || role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED))
-                .filter(keys -> keys != HttpSettings.HTTP_TLS || role.hasGateway() && config.get(DoorSettings.HTTP_ENABLED))
+                .filter(keys -> keys != GrpcSettings.GRPC_TLS
+                        || role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED))
+                .filter(keys -> keys != HttpSettings.HTTP_TLS
+                        || role.hasGateway() && config.get(DoorSettings.HTTP_ENABLED))
                 .filter(keys -> keys != BulkSettings.INGEST_TLS || role.hasIngest())
                 .filter(keys -> keys != StorageSettings.STORAGE_TLS || FlightEndpoints.isStorageInside(config))
                 .toList();

@@ -81,7 +81,7 @@ public final class OtlpGrpcServer implements OtlpDoor {
     OtlpGrpcServer(
             Config config,
             Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
-             long patienceNanos) {
+            long patienceNanos) {
         address = new HostPort(config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT));
         int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
         ExportCall.Door exports = new ExportCall.Door(

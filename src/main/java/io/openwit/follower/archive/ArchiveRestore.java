@@ -29,7 +29,8 @@ import java.util.function.Function;
 /// The batches leave in the order of their arrival. Only a day with more batches than fit into memory is sent in
 /// portions of tenants and signals, each in that order.
 public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, Scope scope, Target to)
-        implements BatchSource {
+        implements
+            BatchSource {
     /// Says which of the selected batches belong to the recipient.
     public interface Scope {
         /// Called once for a batch that it declines. A file is opened only for batches that it takes.

@@ -23,7 +23,7 @@ public final class ArchiveSettings {
 
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED = SECTION.key(
             "archive.enabled", BOOLEAN, true,
-                    "whether the archive, which is the long-term WAL, is written");
+            "whether the archive, which is the long-term WAL, is written");
     public static final ConfigKey<Optional<ObjectUrl>> ARCHIVE_URL = SECTION.key(
             "archive.url", optional(OBJECT_URL), Optional.empty(),
             "s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute");

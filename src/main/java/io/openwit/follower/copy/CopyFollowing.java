@@ -82,7 +82,8 @@ public final class CopyFollowing implements Following {
     }
 
     private static ObjectUrl urlOf(Wiring wiring) {
-        return wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow().resolve(wiring.get(NodeSettings.NODE_ID_KEY).value());
+        return wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow()
+                .resolve(wiring.get(NodeSettings.NODE_ID_KEY).value());
     }
 
     /// Lets a later start with the key begin at the backlog of that time.
@@ -153,7 +154,8 @@ public final class CopyFollowing implements Following {
         RollCall.Self self = new RollCall.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
         roll = new RollCall(around.store, self, alarms);
-        Grace grace = new Grace(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
+        Grace grace =
+                new Grace(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestLanding);
         sweeper = new CopySweeper(
                 around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
                 wiring.telemetry());

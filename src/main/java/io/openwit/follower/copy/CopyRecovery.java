@@ -348,7 +348,8 @@ public final class CopyRecovery implements Stepper {
                     settle(answer.batch());
                 }
                 case Answer.Refused refusal -> refusals.add(refusal);
-                case Answer.Unfinished _ -> {} // the next attempt sends the rest
+                case Answer.Unfinished _ -> {
+                } // the next attempt sends the rest
             }
         }
 

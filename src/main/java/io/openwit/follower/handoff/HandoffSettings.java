@@ -43,7 +43,8 @@ public final class HandoffSettings {
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
             "file with the token that the endpoints ask for");
     public static final TlsKeys FLIGHT_TLS = new TlsKeys(
-            TlsKeys.usesTls(SECTION, "handoff.flight.tls", "whether the endpoints use TLS, as with grpc+tls://host:9401"),
+            TlsKeys.usesTls(SECTION, "handoff.flight.tls",
+                    "whether the endpoints use TLS, as with grpc+tls://host:9401"),
             TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "the handoff"),
             TlsKeys.clientKey(SECTION, "handoff.flight.key_path", "handoff.flight.cert_path"),
             TlsKeys.authorities(SECTION, "handoff.flight.ca_path", "the endpoints"));

@@ -26,7 +26,8 @@ public interface Resender extends AutoCloseable {
         ///
         /// @param isRejection whether it has said so only in a `partial_success` for all rows of a request
         record Refused(KeptBatch batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet owed)
-                implements Answer {}
+                implements
+                    Answer {}
 
         /// The work has ended when the recipient had taken only some rows.
         record Unfinished(KeptBatch batch, BitSet taken, BitSet owed) implements Answer {}

@@ -63,7 +63,8 @@ public final class LossFollowing implements Following {
             endpoints.add(new WatchedEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
         }
         OwnArchive archive = new OwnArchive(
-                new ArchiveReader(disk, wiring.directory().resolve("archive")), wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
+                new ArchiveReader(disk, wiring.directory().resolve("archive")),
+                wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
                 wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
                         .map(url -> url.resolve(node.node().value()).toString()));
         WatchedNode.Start start = hadWal

@@ -122,7 +122,8 @@ public final class OutputChanges {
         WalPosition position = followers.positions().get(output.follower());
         if (position != null && followers.isOwed(output.follower(), wal.durable())) {
             if (!hasArchive) {
-                throw CommandException.usage("output " + output.name() + " is not configured any more, but has not sent "
+                throw CommandException.usage("output " + output.name()
+                        + " is not configured any more, but has not sent "
                         + (wal.durable().bytes() - position.bytes()) + " bytes of the WAL, and there is no archive to"
                         + " keep them: configure it again until it has caught up; to give these rows up, delete "
                         + followers.path(output.follower()));

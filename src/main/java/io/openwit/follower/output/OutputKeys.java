@@ -84,7 +84,8 @@ public final class OutputKeys {
             "the Flight server, such as grpc://host:9401");
     public static final Access FLIGHT_ACCESS = access(FLIGHT, "grpc+tls://");
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = asForTheHandoff(HandoffSettings.FLIGHT_ACKNOWLEDGE);
-    public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = asForTheHandoff(HandoffSettings.FLIGHT_STREAM_BATCHES);
+    public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES =
+            asForTheHandoff(HandoffSettings.FLIGHT_STREAM_BATCHES);
     public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = ENTRY.key(
             "flight.max_in_flight_bytes", size(MIB, 4 * GIB), HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
             "bytes that are sent but not answered yet");

@@ -71,7 +71,7 @@ public final class CommitRun extends PlayedClient {
             run.read(new KafkaSource(
                     KafkaKeys.of(true, 1 << 20, Duration.ofMillis(1)),
                     List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
-                                    false)),
+                            false)),
                     run,
                     door.gateway,
                     new InputLetters(new FileDisk(), directory, Kind.RECORDS, 1 << 20, door.telemetry),

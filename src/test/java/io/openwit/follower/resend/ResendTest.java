@@ -190,7 +190,8 @@ class ResendTest {
             wal.append(TestBatches.logs(TenantId.DEFAULT, "<c1>"));
             ids = wal.ids();
             switch (kind) {
-                case WAL -> {}
+                case WAL -> {
+                }
                 case ARCHIVE, ARCHIVE_IN_BUCKET -> archive(follower);
                 case WAL_COPY -> drain(new CopyFollower(
                         new CopyPlace(bucket(), wal.epoch(), wal.incarnation()), store, follower,

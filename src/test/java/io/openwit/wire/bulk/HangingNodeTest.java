@@ -70,14 +70,14 @@ class HangingNodeTest {
     void serve() throws Exception {
         server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
                 NODE, new FingerprintKey(1, 2), _ -> {
-            arrived.countDown();
-            try {
-                written.await();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-            return new Accepted(1, 0, 0, "");
-        }, _ -> Recogniser.NO_ANSWER, _ -> true, telemetry, threads).start();
+                    arrived.countDown();
+                    try {
+                        written.await();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                    return new Accepted(1, 0, 0, "");
+                }, _ -> Recogniser.NO_ANSWER, _ -> true, telemetry, threads).start();
         network = new CutProxy(server.port());
     }
 

@@ -185,9 +185,9 @@ class QuestionsTest {
     private BulkServer serve(Recogniser recogniser) throws IOException {
         BulkServer server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
                 NODE, KEY, batch -> {
-            lastMask = batch.storedElsewhere();
-            return new Accepted(batch.header().rows(), 0, 0, "");
-        }, recogniser, TOKEN::equals, telemetry, threads);
+                    lastMask = batch.storedElsewhere();
+                    return new Accepted(batch.header().rows(), 0, 0, "");
+                }, recogniser, TOKEN::equals, telemetry, threads);
         closing.add(server::close);
         return server.start();
     }

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param hasHttpTls whether the OTLP/HTTP door uses TLS
 public record FlowPage(FlowWatch watch, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
-        implements AdminRoute {
+        implements
+            AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
 
     @Override

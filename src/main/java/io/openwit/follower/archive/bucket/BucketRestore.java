@@ -17,7 +17,8 @@ import java.util.function.Function;
 /// @param scopes decide for the batches below each directory `URL/NODE`
 public record BucketRestore(
         BucketReader reader, ArchiveSelection selection, Function<ObjectUrl, ArchiveRestore.Scope> scopes, Target to)
-        implements BatchSource {
+        implements
+            BatchSource {
     @Override
     public void read(Resend resend) throws IOException, InterruptedException {
         reader.visit(selection, (batch, isRepeat) -> isRepeat || offer(batch, resend),

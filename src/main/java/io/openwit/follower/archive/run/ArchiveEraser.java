@@ -27,7 +27,8 @@ import java.util.Set;
 /// @param bucket empty without `archive.url`
 public record ArchiveEraser(
         Disk disk, Path directory, Writer writer, Optional<Errands> thread, Optional<Shipper> bucket)
-        implements Eraser {
+        implements
+            Eraser {
     /// Calls [ArchivedTenant#erase].
     public interface Writer {
         void erase(ArchivedTenant files, String day) throws IOException;

@@ -138,7 +138,8 @@ class OtlpRedriveTest {
     @Test
     void aTenantReachesOnlyItsOwnLettersOfAnOutput() throws Exception {
         RefusedBatches kind = new RefusedBatches(
-                new RecipientLetters(Optional.of("out"), output.letters, new LetterRoute.Closed("closed"), output.clocks),
+                new RecipientLetters(Optional.of("out"), output.letters, new LetterRoute.Closed("closed"),
+                        output.clocks),
                 new LetterPrinter());
         Viewer owner = new Viewer(Optional.of(TenantId.DEFAULT));
         Viewer other = new Viewer(Optional.of(new TenantId("other")));
@@ -152,7 +153,8 @@ class OtlpRedriveTest {
         assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
     }
 
-    private LetterResend.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend) throws Exception {
+    private LetterResend.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend)
+            throws Exception {
         OtlpClient client = new OtlpClient() {
             @Override
             public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {

@@ -110,8 +110,8 @@ final class ErasingStorage implements AutoCloseable {
         Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> hooked(((TableIdentifier) arguments[0]).name()));
         return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), lake.postgres(),
                 new LakeTables(
-                lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
-                RunningStorage.CLOCKS));
+                        lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
+                        RunningStorage.CLOCKS));
     }
 
     private Table hooked(String table) throws IOException {
