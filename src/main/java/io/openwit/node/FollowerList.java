@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.admin.api.Credentials;
+import io.openwit.admin.erase.NodeBuckets;
 import io.openwit.admin.erase.WalEraser;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
@@ -71,7 +72,7 @@ final class FollowerList {
     ///
     /// @param storage empty if batches go to the configured endpoints
     FollowerList(
-            Wiring wiring, MetadataComponent metadata, Optional<StorageComponent> storage, BucketsComponent buckets,
+            Wiring wiring, MetadataComponent metadata, Optional<StorageComponent> storage, NodeBuckets buckets,
             ObjectsComponent objects)
             throws CommandException, IOException {
         this.wiring = wiring;
@@ -80,10 +81,10 @@ final class FollowerList {
                 storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
                         .orElseGet(() -> FlightEndpoints.of(wiring.config())),
                 storage.map(StorageComponent::inside));
-        ofArchive = buckets.open(Bucket.Kind.ARCHIVE, objects);
+        ofArchive = buckets.open(Bucket.Kind.ARCHIVE, objects::open);
         Supplier<OptionalLong> oldestLanding =
                 () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty());
-        ofCopy = buckets.open(Bucket.Kind.COPY, objects)
+        ofCopy = buckets.open(Bucket.Kind.COPY, objects::open)
                 .map(store -> new CopyFollowing.Surroundings(store, oldestLanding));
         if (ofCopy.isPresent() && storage.isPresent() && !LakeRules.isOn(wiring.config())) {
             LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"

@@ -83,7 +83,7 @@ final class IngestComponent {
                 wiring.virtualThreads());
         ofDoor = wiring.threads();
         ofWal = wiring.threads();
-        Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.clocks(), wiring.telemetry().metrics());
+        Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.telemetry().metrics());
         ofWal.startCritical("wal-writer", writer);
         ofWal.start("wal-watch", node.queueWatch());
         ofWal.start("wal-keeper", node.keeper());

@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.RefusedInput;
+import io.openwit.admin.erase.NodeBuckets;
 import io.openwit.base.erase.Bucket;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
@@ -39,7 +40,7 @@ final class Startup {
     private final Predicate<String> gateways;
     private final AdminComponent admin;
     private final ErasureComponent erasure;
-    private final BucketsComponent buckets;
+    private final NodeBuckets buckets;
     private final ObjectsComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
     private LongSupplier followerLag = () -> 0;
@@ -59,7 +60,7 @@ final class Startup {
         quotas = credentials.quotas();
         gateways = credentials.ofGateways();
         erasure = new ErasureComponent(wiring);
-        buckets = new BucketsComponent(wiring, erasure.erasures());
+        buckets = new NodeBuckets(wiring, erasure.erasures());
         admin = new AdminComponent(wiring);
         objects = new ObjectsComponent(wiring);
         stops.add("objects", objects::stop);

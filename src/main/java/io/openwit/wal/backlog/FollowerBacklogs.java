@@ -1,6 +1,5 @@
 package io.openwit.wal.backlog;
 
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.wal.Follower;
@@ -24,7 +23,6 @@ public final class FollowerBacklogs implements Stepper {
     private static final Logger LOG = Logger.getLogger(FollowerBacklogs.class.getName());
 
     private final Wal wal;
-    private final Clocks clocks;
     private final Metrics metrics;
     private final List<Watched> watched = new ArrayList<>();
 
@@ -55,17 +53,16 @@ public final class FollowerBacklogs implements Stepper {
         }
     }
 
-    private FollowerBacklogs(Wal wal, Clocks clocks, Metrics metrics) {
+    private FollowerBacklogs(Wal wal, Metrics metrics) {
         this.wal = wal;
-        this.clocks = clocks;
         this.metrics = metrics;
         wal.followers().forEach(follower -> watched.add(new Watched(follower)));
         countedTo = new WalPosition(Arrays.stream(positions()).min().orElse(wal.durable().bytes()));
     }
 
     /// Begins to measure. Call this when all followers are open, and before the writer runs.
-    public static FollowerBacklogs of(Wal wal, Clocks clocks, Metrics metrics) {
-        FollowerBacklogs backlogs = new FollowerBacklogs(wal, clocks, metrics);
+    public static FollowerBacklogs of(Wal wal, Metrics metrics) {
+        FollowerBacklogs backlogs = new FollowerBacklogs(wal, metrics);
         wal.listen((first, end, rows, arrivalNanos) -> {
             backlogs.add(backlogs.present, first, end, rows, arrivalNanos);
             metrics.walRows.inc(rows);

@@ -50,7 +50,7 @@ class FollowerBacklogsTest {
         wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
         handoff = wal.follower("handoff", true);
         metastore = wal.follower("metastore", false);
-        backlogs = FollowerBacklogs.of(wal, clocks, metrics);
+        backlogs = FollowerBacklogs.of(wal, metrics);
     }
 
     @AfterEach

@@ -1,4 +1,4 @@
-package io.openwit.node;
+package io.openwit.admin.erase;
 
 import io.openwit.admin.backup.Restore;
 import io.openwit.base.disk.Disk;
@@ -36,8 +36,8 @@ import java.util.logging.Logger;
 import java.util.stream.Stream;
 
 /// Tells the erasures of this node which buckets it has used and uses, and what the notes in them say.
-final class BucketsComponent {
-    private static final Logger LOG = Logger.getLogger(BucketsComponent.class.getName());
+public final class NodeBuckets {
+    private static final Logger LOG = Logger.getLogger(NodeBuckets.class.getName());
 
     /// How long a start waits for the notes of a bucket, before it goes on without them.
     private static final Duration USUAL_WAIT = Duration.ofSeconds(3);
@@ -51,7 +51,12 @@ final class BucketsComponent {
     private final Erasures erasures;
     private final UsedBuckets buckets;
 
-    BucketsComponent(Wiring wiring, Erasures erasures) throws IOException {
+    /// Opens the store that a key names, and probes it.
+    public interface Stores {
+        ObjectStore open(ConfigKey<Optional<ObjectUrl>> key) throws CommandException;
+    }
+
+    public NodeBuckets(Wiring wiring, Erasures erasures) throws IOException {
         this.wiring = wiring;
         this.erasures = erasures;
         data = wiring.directory().path();
@@ -90,15 +95,15 @@ final class BucketsComponent {
         return traces;
     }
 
-    /// Opens a configured bucket, as [ObjectsComponent#open] does.
-    Optional<ObjectStore> open(Kind kind, ObjectsComponent objects) throws CommandException {
+    /// Opens a configured bucket; empty if its key is not set.
+    public Optional<ObjectStore> open(Kind kind, Stores objects) throws CommandException {
         Optional<ObjectStore> store =
                 wiring.get(keyOf(kind)).isPresent() ? Optional.of(objects.open(keyOf(kind))) : Optional.empty();
         store.ifPresent(opened -> turnOn(kind, opened));
         return store;
     }
 
-    void turnOn(Kind kind, ObjectStore store) {
+    public void turnOn(Kind kind, ObjectStore store) {
         ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve(ErasureNotes.DIRECTORY + "/" + buckets.id());
         buckets.turnOn(
                 configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(NodeSettings.NODE_ID_KEY)));
@@ -107,7 +112,7 @@ final class BucketsComponent {
     /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.
     ///
     /// @throws CommandException the node would send erased rows out, and cannot delete them without later ones
-    void obeyNotes() throws CommandException, IOException, InterruptedException {
+    public void obeyNotes() throws CommandException, IOException, InterruptedException {
         boolean isRestored = Restore.isFirstStart(disk, data);
         for (ErasureNotes notes : buckets.notes()) {
             for (Note note : read(notes, isRestored)) {
@@ -143,7 +148,7 @@ final class BucketsComponent {
     }
 
     /// Call this before the doors open, because the directory may have later rows from then on.
-    void endRestore() throws IOException {
+    public void endRestore() throws IOException {
         if (Restore.isFirstStart(disk, data) && (buckets.notes().isEmpty() || !wiring.role().hasIngest())) {
             LOG.warning("this backup may have tenants that were erased after it, and no bucket can tell: erase them"
                     + " again; only --isolated keeps their rows from leaving the node meanwhile");
