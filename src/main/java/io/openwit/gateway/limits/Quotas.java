@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies the quotas of the tenants. Each gateway counts for itself. Thread-safe.
 ///
-/// A request passes three checks: [#refuse] before its body is read, [#take] when its size is known, and [#take]
-/// when its rows are known, which never refuses but may leave a debt.
+/// A request passes three checks: [#refuse] before its body is read, [#take] when its size is known, and
+/// [TenantUse#decoded] when its rows are known, which never refuses but may leave a debt.
 public final class Quotas {
     private final Supplier<Map<TenantId, Quota>> quotas;
     private final Clocks clocks;

@@ -292,10 +292,11 @@ class BulkTest {
         for (Future<Outcome> answer : answers) {
             assertThat(answer.get(10, SECONDS)).isInstanceOf(Unavailable.class);
         }
-        await().untilAsserted(
-                () -> assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class));
-        await().untilAsserted(() -> assertThat(telemetry.alarms().standing())
-                .containsKey("ingest-node-unreachable:127.0.0.1:" + port));
+        // The alarm comes with the first attempt to connect after the pause.
+        await().untilAsserted(() -> {
+            assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
+            assertThat(telemetry.alarms().standing()).containsKey("ingest-node-unreachable:127.0.0.1:" + port);
+        });
 
         serve(port, TOKEN::equals, batch -> new Accepted(1, 0, 0, ""));
         await().untilAsserted(() -> {
