@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.otlp.RejectedRows;
@@ -24,7 +25,7 @@ import java.util.zip.GZIPInputStream;
 /// A record is often refused because its topic is configured for another format or signal, so only its content tells
 /// what it is.
 ///
-/// @param value empty if it exceeds [#MAX_BYTES] or [#MAX_CONTENT_BYTES]
+/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS]
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RedactedRecord(Encoding encoding, byte[] value) {
     /// Longest redacted value. Hashes can be longer than the values that they replace.
@@ -32,6 +33,10 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
 
     /// A compressed value with more content is not kept, because it cannot be searched within bounded memory.
     private static final int MAX_CONTENT_BYTES = 4 << 20;
+
+    // As at the doors, which take no value with more layers of compression or a larger window of zstd.
+    private static final int MAX_LAYERS = 3;
+    private static final int MAX_WINDOW_LOG = 23;
 
     private static final int PIECE_BYTES = 8 << 10;
 
@@ -47,17 +52,26 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
         if (!rules.normalisation().hasSecrets()) {
             return Optional.empty();
         }
-        byte[] content = uncompressed(value);
-        return content.length > MAX_CONTENT_BYTES
-                ? Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]))
-                : ofContent(content, rules, limits, keepsHashes);
+        byte[] content = value;
+        for (int layers = 0; layers <= MAX_LAYERS && content.length <= MAX_CONTENT_BYTES; layers++) {
+            byte[] inner = uncompressed(content);
+            if (inner.length == 0) {
+                return ofContent(content, rules, limits, keepsHashes);
+            }
+            content = inner;
+        }
+        return Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]));
     }
 
-    /// The content of a value in gzip, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
-    /// Any other value is its own content.
+    /// The content of a value in gzip or zstd, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
+    /// Empty for any other value.
     private static byte[] uncompressed(byte[] value) {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
-        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(value))) {
+        InputStream packed = new ByteArrayInputStream(value);
+        boolean isGzip = value.length > 0 && value[0] == (byte) GZIPInputStream.GZIP_MAGIC;
+        try (InputStream in = isGzip
+                ? new GZIPInputStream(packed)
+                : new ZstdInputStreamNoFinalizer(packed).setLongMax(MAX_WINDOW_LOG)) {
             byte[] piece = new byte[PIECE_BYTES];
             int read = in.read(piece);
             while (read >= 0 && content.size() <= MAX_CONTENT_BYTES) {
@@ -66,7 +80,7 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
             }
             return content.toByteArray();
         } catch (IOException _) {
-            return content.size() == 0 ? value : content.toByteArray();
+            return content.toByteArray();
         }
     }
 

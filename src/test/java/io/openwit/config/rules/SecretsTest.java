@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.luben.zstd.Zstd;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
@@ -272,7 +273,8 @@ class SecretsTest {
         for (byte[] whole : List.of(protobuf, otlp.getBytes(UTF_8))) {
             byte[] cut = Arrays.copyOf(whole, whole.length - 20);
             byte[] zipped = gzip(whole);
-            for (byte[] value : List.of(cut, zipped, gzip(cut), Arrays.copyOf(zipped, zipped.length - 9))) {
+            for (byte[] value : List.of(cut, zipped, gzip(cut), Arrays.copyOf(zipped, zipped.length - 9),
+                    Zstd.compress(whole), gzip(Zstd.compress(zipped)))) {
                 assertThat(new String(door.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
                         .contains("kept", "rose")
                         .doesNotContain(SECRET);
@@ -280,6 +282,8 @@ class SecretsTest {
         }
         assertThat(door.gateway.redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
         assertThat(door.gateway.redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(door.gateway.redact(Zstd.compress(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(door.gateway.redact(gzip(gzip(gzip(gzip(protobuf))))).orElseThrow().value()).isEmpty();
     }
 
     @Test
