@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.ThrottleAlarm;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.Account;
@@ -135,7 +136,8 @@ class FullDiskTest {
                         .pollInterval(Duration.ofMillis(10))
                         .until(() -> probe(node).statusCode() == 200);
                 seconds = (System.nanoTime() - freed) / 1e9;
-                await().atMost(RECOVERY_LIMIT).until(() -> !node.admin("/health/ready").contains("\"wal-full\""));
+                await().atMost(RECOVERY_LIMIT.plusNanos(ThrottleAlarm.QUIET_NANOS))
+                        .until(() -> !node.admin("/health/ready").contains("\"wal-full\""));
             }
             Account account = outside.drained(settings);
 

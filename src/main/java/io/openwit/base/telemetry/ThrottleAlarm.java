@@ -10,7 +10,7 @@ public final class ThrottleAlarm {
     public static final Duration LASTING = Duration.ofSeconds(10);
 
     /// Throttling has ended after this long without it. Clients pause between their attempts.
-    private static final long QUIET_NANOS = 10_000_000_000L;
+    public static final long QUIET_NANOS = 10_000_000_000L;
 
     private final Alarms alarms;
     private final Alarm alarm;
