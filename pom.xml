@@ -53,7 +53,7 @@
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</tests.jit>
-    <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. -->
+    <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. Profiles that check real times run fewer. -->
     <tests.forks>4</tests.forks>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
     <test.minutes>12</test.minutes>
@@ -669,6 +669,7 @@
     <profile>
       <id>nightly</id>
       <properties>
+        <tests.forks>3</tests.forks>
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
@@ -683,6 +684,7 @@
     <profile>
       <id>deep</id>
       <properties>
+        <tests.forks>3</tests.forks>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>
