@@ -44,7 +44,8 @@ class CopyKillTest {
             loseNodeUnderLoad(loads);
 
             try (NodeInJvm replacement = nodes.start(nodes.settings("n1"))) {
-                soon().until(() -> replacement.errors().contains("recovered from the copy of the WAL"));
+                soon().untilAsserted(
+                        () -> assertThat(replacement.errors()).contains("recovered from the copy of the WAL"));
 
                 assertStoredOnce(loads);
             }
