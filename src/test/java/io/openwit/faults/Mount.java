@@ -32,7 +32,11 @@ final class Mount implements AutoCloseable {
     static Mount ext4(Path image, Path at, long bytes) throws IOException, InterruptedException {
         Command.of("truncate", "-s", Long.toString(bytes), image.toString()).run();
         Command.of("mkfs.ext4", "-q", "-F", image.toString()).run();
-        return new Mount(image, at, Command.of("mount", "-o", "loop", image.toString(), at.toString()));
+        // Each mount gets a new loop device. The container of another test may hold a copy of an earlier mount, and
+        // `mount -o loop` would then bring back the file system whose power was cut.
+        String script =
+                "d=$(losetup -f --show \"$0\") || exit; mount \"$d\" \"$1\"; r=$?; losetup -d \"$d\"; exit $r";
+        return new Mount(image, at, Command.of("sh", "-c", script, image.toString(), at.toString()));
     }
 
     Path path() {

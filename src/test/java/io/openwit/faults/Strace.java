@@ -68,8 +68,12 @@ final class Strace {
         Set<String> missing = new TreeSet<>(FORCING);
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
             for (Path task : tasks) {
-                if (missing.remove(Files.readString(task.resolve("comm")).strip())) {
-                    found.add(task.getFileName().toString());
+                try {
+                    if (missing.remove(Files.readString(task.resolve("comm")).strip())) {
+                        found.add(task.getFileName().toString());
+                    }
+                } catch (IOException _) {
+                    // The thread has ended since the listing. If it was a wanted one, its name stays missing.
                 }
             }
         }
