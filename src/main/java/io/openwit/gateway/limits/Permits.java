@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /// share both fairly.
 ///
 /// The permits of a request first cover its body and then its share of the open and sealed batches. So all of them
-/// together never exceed the limit. Thread-safe.
+/// together never exceed the limit.
+///
+/// Thread-safe. A share is checked and taken under one lock; otherwise a flood on several threads would pass the check
+/// several times and leave no room for other tenants.
 public final class Permits {
     /// Limits of the retry delay for throttled clients.
     static final Duration MIN_DELAY = Duration.ofMillis(100);
@@ -56,7 +59,7 @@ public final class Permits {
         metrics.memoryPermitsBytes.labelValues("used").set(0);
     }
 
-    public boolean takeRequest(TenantId tenant) {
+    public synchronized boolean takeRequest(TenantId tenant) {
         if (!sharesOfRequests.admits(tenant, 0, maxRequests - usedRequests.get())) {
             return false;
         }
@@ -68,13 +71,13 @@ public final class Permits {
         return true;
     }
 
-    void giveRequest(TenantId tenant) {
+    synchronized void giveRequest(TenantId tenant) {
         sharesOfRequests.give(tenant, 1);
         usedRequests.decrementAndGet();
     }
 
     /// @param taken the bytes that the same request has already
-    boolean takeBytes(TenantId tenant, long bytes, long taken) {
+    synchronized boolean takeBytes(TenantId tenant, long bytes, long taken) {
         if (!sharesOfBytes.admits(tenant, taken, maxBytes - usedBytes.get())) {
             return false;
         }
@@ -86,7 +89,7 @@ public final class Permits {
     }
 
     /// Takes bytes for a worker, which serves all tenants.
-    boolean takeBytes(long bytes) {
+    synchronized boolean takeBytes(long bytes) {
         if (usedBytes.addAndGet(bytes) > maxBytes) {
             usedBytes.addAndGet(-bytes);
             return false;
@@ -95,7 +98,7 @@ public final class Permits {
         return true;
     }
 
-    void giveBytes(TenantId tenant, long bytes) {
+    synchronized void giveBytes(TenantId tenant, long bytes) {
         sharesOfBytes.give(tenant, bytes);
         giveBytes(bytes);
     }

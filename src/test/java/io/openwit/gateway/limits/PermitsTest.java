@@ -24,6 +24,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +54,28 @@ class PermitsTest {
         assertThat(used()).isZero();
         assertThat(at.gateway.idle()).isTrue();
         at.close();
+    }
+
+    @Test
+    void aFloodOnSeveralThreadsNeverTakesTheRoomOfAnotherTenant() throws Exception {
+        assertThat(findsRoom(ACME)).isTrue();
+        TenantId flood = new TenantId("flood");
+        List<Callable<Long>> senders = Stream.of(ACME, flood, flood, flood, flood, flood, flood)
+                .<Callable<Long>>map(tenant -> () -> IntStream.range(0, 90_000).filter(_ -> !findsRoom(tenant)).count())
+                .toList();
+
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            assertThat(threads.invokeAll(senders).getFirst().get()).as("throttled requests of acme").isZero();
+        }
+    }
+
+    private boolean findsRoom(TenantId tenant) {
+        try (RequestBody body = at.gateway.newBody(tenant, "http")) {
+            body.expect(MAX_REQUEST);
+            return true;
+        } catch (BodyRefusedException _) {
+            return false;
+        }
     }
 
     @Test
