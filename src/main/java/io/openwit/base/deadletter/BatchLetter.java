@@ -7,8 +7,10 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -56,13 +58,11 @@ public record BatchLetter(
         }
     }
 
-    BatchLetter of(long newBytes, int newChecksum) {
+    /// This letter with the number, the length and the checksum of these rows.
+    BatchLetter describing(int count, ByteBuffer... pieces) {
+        long length = Arrays.stream(pieces).mapToLong(ByteBuffer::remaining).sum();
         return new BatchLetter(
-                batch, origin, tenant, signal, rows, at, stage, endpoint, reason, newBytes, newChecksum);
-    }
-
-    BatchLetter withRows(int newRows) {
-        return new BatchLetter(batch, origin, tenant, signal, newRows, at, stage, endpoint, reason, bytes, checksum);
+                batch, origin, tenant, signal, count, at, stage, endpoint, reason, length, Crc32cMath.of(pieces));
     }
 
     /// The text of the note: one line per field, and a checksum over them at the end. Operators read it, and so does

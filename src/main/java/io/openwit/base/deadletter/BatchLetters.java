@@ -2,20 +2,18 @@ package io.openwit.base.deadletter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.PacedScrub;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Erased;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -170,11 +168,7 @@ public final class BatchLetters implements PacedScrub.Check {
     }
 
     private static String read(Disk disk, Path note) throws IOException {
-        try (DiskFile file = disk.openForReading(note)) {
-            ByteBuffer text = ByteBuffer.allocate((int) Math.min(MAX_NOTE_BYTES, file.size()));
-            file.read(text, 0);
-            return new String(text.array(), 0, text.position(), UTF_8);
-        }
+        return new String(disk.readUpTo(note, MAX_NOTE_BYTES), UTF_8);
     }
 
     private void learnDamaged(Path note, String text, String why) throws IOException {
@@ -203,33 +197,18 @@ public final class BatchLetters implements PacedScrub.Check {
     private void sayWhatIsThere() {
         String whose = subject.isEmpty() ? "" : "output " + subject + ": ";
         String option = subject.isEmpty() ? "" : " --output " + subject;
-        if (letters.isEmpty()) {
-            telemetry.alarms().clear(Alarm.DEAD_LETTERS, subject);
-        } else {
-            BatchLetter last = letters.lastEntry().getValue();
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS, subject,
-                    whose + letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
-                            + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
-                            + "; see `openwit deadletter ls" + option + "`");
-        }
-        if (spoiled.isEmpty()) {
-            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, directory.toString());
-        } else {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(),
-                    whose + "refused batches with a damaged file: "
-                            + spoiled.size() + ", the first " + spoiled.firstKey() + ": "
-                            + spoiled.firstEntry().getValue()
-                            + "; restore their rows from the archive with `openwit archive restore" + option + "`");
-        }
-        if (damaged.isEmpty()) {
-            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, subject);
-        } else {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, subject,
-                    whose + "refused batches that cannot be sent again: " + damaged.size()
-                            + ", the first " + damaged.firstKey() + ": " + damaged.firstEntry().getValue().what()
-                            + "; try to restore their rows from the archive with `openwit archive restore" + option
-                            + "`");
-        }
+        String restore = "restore their rows from the archive with `openwit archive restore" + option + "`";
+        Alarms alarms = telemetry.alarms();
+        alarms.set(Alarm.DEAD_LETTERS, subject, Optional.ofNullable(letters.lastEntry()).map(Map.Entry::getValue)
+                .map(last -> whose + letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
+                        + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
+                        + "; see `openwit deadletter ls" + option + "`"));
+        alarms.set(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(), Optional.ofNullable(spoiled.firstEntry())
+                .map(first -> whose + "refused batches with a damaged file: " + spoiled.size()
+                        + ", the first " + first.getKey() + ": " + first.getValue() + "; " + restore));
+        alarms.set(Alarm.DEAD_LETTERS_DAMAGED, subject, Optional.ofNullable(damaged.firstEntry())
+                .map(first -> whose + "refused batches that cannot be sent again: " + damaged.size()
+                        + ", the first " + first.getKey() + ": " + first.getValue().what() + "; try to " + restore));
     }
 
     /// Stores a batch as a dead letter. It is durable when this returns `true`. An intact letter for the batch stays
@@ -244,7 +223,7 @@ public final class BatchLetters implements PacedScrub.Check {
                 || letters.containsKey(letter.batch()) && !spoiled.containsKey(letter.batch())) {
             return true;
         }
-        BatchLetter kept = describing(letter, rows);
+        BatchLetter kept = letter.describing(letter.rows(), rows);
         long others = usedBytes - roomOf(letter.batch());
         if (others + room(kept.bytes()) > maxBytes) {
             return false;
@@ -262,10 +241,6 @@ public final class BatchLetters implements PacedScrub.Check {
         return true;
     }
 
-    private static BatchLetter describing(BatchLetter letter, ByteBuffer... rows) {
-        return letter.of(Arrays.stream(rows).mapToLong(ByteBuffer::remaining).sum(), Crc32cMath.of(rows));
-    }
-
     /// Replaces the rows of a letter by some of them. After a crash the letter has either the old or the new rows. Does
     /// nothing if the letter was removed or replaced meanwhile.
     ///
@@ -276,7 +251,7 @@ public final class BatchLetters implements PacedScrub.Check {
         if (!letter.equals(letters.get(batch))) {
             return;
         }
-        BatchLetter rest = describing(letter.withRows(count), rows);
+        BatchLetter rest = letter.describing(count, rows);
         finishShrinking(batch.toString());
         disk.replace(path(batch, REST), rows);
         disk.replace(path(batch, NOTE), ByteBuffer.wrap(rest.note().getBytes(UTF_8)));
@@ -353,45 +328,34 @@ public final class BatchLetters implements PacedScrub.Check {
     ///
     /// @throws IOException the rows cannot be read, or are damaged
     public ByteBuffer rows(BatchLetter letter) throws IOException {
-        try {
-            return readRows(letter);
-        } catch (IOException e) {
-            spoil(letter, e);
-            throw e;
-        }
-    }
-
-    private ByteBuffer readRows(BatchLetter letter) throws IOException {
         Path path = path(letter.batch(), ROWS);
         try {
             return readDescribed(path, letter)
                     .orElseThrow(() -> new IOException("it does not match the checksum in its note"));
         } catch (IOException e) {
-            throw damage(path, e);
+            throw spoil(letter, path, e);
         }
     }
 
     /// @return empty if the file has other rows than the letter describes
     private Optional<ByteBuffer> readDescribed(Path path, BatchLetter letter) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            ByteBuffer rows = ByteBuffer.allocate(Math.toIntExact(Math.min(file.size(), letter.bytes())));
-            file.read(rows, 0);
-            boolean matches = file.size() == letter.bytes() && describing(letter, rows.flip()).equals(letter);
-            return matches ? Optional.of(rows) : Optional.empty();
-        }
+        // One more byte shows a file that is too long.
+        return Optional.of(ByteBuffer.wrap(disk.readUpTo(path, letter.bytes() + 1)))
+                .filter(rows -> letter.describing(letter.rows(), rows).equals(letter));
     }
 
-    private static IOException damage(Path file, Exception cause) {
+    /// Raises the alarm for a damaged file of a letter.
+    ///
+    /// @return an exception that names the file
+    private synchronized IOException spoil(BatchLetter letter, Path file, Exception cause) {
         String why = cause instanceof NoSuchFileException ? "it is missing" : cause.getMessage();
-        return new IOException(file + " is damaged: " + why, cause);
-    }
-
-    private synchronized void spoil(BatchLetter letter, IOException damage) {
+        String damage = file + " is damaged: " + why;
         // The letter may have been removed or replaced while its files were read.
         if (letter.equals(letters.get(letter.batch()))) {
-            spoiled.put(letter.batch(), String.valueOf(damage.getMessage()));
+            spoiled.put(letter.batch(), damage);
             sayWhatIsThere();
         }
+        return new IOException(damage, cause);
     }
 
     /// Checks both files of the next letter.
@@ -404,11 +368,11 @@ public final class BatchLetters implements PacedScrub.Check {
         }
         BatchLetter letter = next.getValue();
         try {
-            readRows(letter);
+            rows(letter);
             checkNote(letter);
             foundIntact(letter);
-        } catch (IOException e) {
-            spoil(letter, e);
+        } catch (IOException _) {
+            // The alarm names the damaged file.
         }
         return OptionalLong.of(letter.bytes());
     }
@@ -420,7 +384,7 @@ public final class BatchLetters implements PacedScrub.Check {
                 throw new IOException("it differs from what was written");
             }
         } catch (IOException | IllegalArgumentException e) {
-            throw damage(note, e);
+            throw spoil(letter, note, e);
         }
     }
 

@@ -138,15 +138,12 @@ public final class InputLetters implements PacedScrub.Check {
     }
 
     private void reportDamage() {
-        if (damaged.isEmpty()) {
-            telemetry.alarms().clear(Alarm.DEAD_LETTERS_DAMAGED, toString());
-            return;
-        }
         String remedy = kind == Kind.RECORDS ? "produce the record again from Kafka" : "send its rows again";
-        telemetry.alarms().raise(Alarm.DEAD_LETTERS_DAMAGED, toString(), damaged.firstEntry().getValue()
-                + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more files are damaged")
-                + "; the letter is not sent: replace the file by its copy from a backup, or " + remedy
-                + ", redrive the other letters and move the file away");
+        telemetry.alarms().set(Alarm.DEAD_LETTERS_DAMAGED, toString(), damaged.values().stream().findFirst()
+                .map(first -> first
+                        + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more files are damaged")
+                        + "; the letter is not sent: replace the file by its copy from a backup, or " + remedy
+                        + ", redrive the other letters and move the file away"));
     }
 
     private Path path(long number) {
@@ -351,11 +348,7 @@ public final class InputLetters implements PacedScrub.Check {
             return new byte[0];
         }
         checkLength(number);
-        try (DiskFile file = disk.openForReading(path(number))) {
-            ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(text, 0);
-            return text.array();
-        }
+        return disk.readUpTo(path(number), Long.MAX_VALUE);
     }
 
     private InputLetter letter(long number, byte[] text, LetterLine line, boolean whole) {

@@ -61,14 +61,11 @@ public final class CheckedText {
     /// @throws IOException the file cannot be read, or comes from a later release
     public static <T> Optional<T> read(Disk disk, Path file, String kind, Function<List<String>, T> parser)
             throws IOException {
-        byte[] bytes;
-        try (DiskFile in = disk.openForReading(file)) {
-            bytes = new byte[(int) Math.min(in.size(), MAX_BYTES)];
-            in.read(ByteBuffer.wrap(bytes), 0);
-        } catch (NoSuchFileException e) {
+        try {
+            return Optional.of(decode(disk.readUpTo(file, MAX_BYTES), file.toString(), kind, parser));
+        } catch (NoSuchFileException _) {
             return Optional.empty();
         }
-        return Optional.of(decode(bytes, file.toString(), kind, parser));
     }
 
     /// As [#read], for the content of a file or an object.

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A file could be read, but its bytes are not those that were written. Another attempt gives the same result.
 public final class DamagedFileException extends IOException {
-    private static final long serialVersionUID = 1;
-
     /// @param message names the file
     public DamagedFileException(String message) {
         this(message, null);

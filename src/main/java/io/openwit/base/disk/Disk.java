@@ -27,12 +27,11 @@ public interface Disk {
     ///
     /// @param bytes a multiple of 4,096
     default void createZeros(Path path, long bytes) throws IOException {
-        ByteBuffer[] zeros = new ByteBuffer[1];
-        ByteBuffer block = ByteBuffer.allocateDirect((int) Math.min(bytes, ZEROS_BYTES));
+        ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(bytes, ZEROS_BYTES) + 2 * DiskFile.BLOCK_BYTES)
+                .alignedSlice(DiskFile.BLOCK_BYTES);
         try (DiskFile file = create(path)) {
-            for (long at = 0; at < bytes; at += block.capacity()) {
-                zeros[0] = block.slice(0, (int) Math.min(block.capacity(), bytes - at));
-                file.write(zeros, 1, at);
+            for (long at = 0; at < bytes; at += ZEROS_BYTES) {
+                file.writeBlocks(zeros.slice(0, (int) Math.min(ZEROS_BYTES, bytes - at)), at);
             }
             file.force();
         }
@@ -50,6 +49,15 @@ public interface Disk {
     /// Opens an existing file for reading. Unlike files from [#create] and [#open], it survives an interrupt of the
     /// thread that reads.
     DiskFile openForReading(Path path) throws IOException;
+
+    /// Reads a small file, or its first `maxBytes` if it is longer.
+    default byte[] readUpTo(Path path, long maxBytes) throws IOException {
+        try (DiskFile file = openForReading(path)) {
+            byte[] bytes = new byte[Math.toIntExact(Math.min(file.size(), maxBytes))];
+            file.read(ByteBuffer.wrap(bytes), 0);
+            return bytes;
+        }
+    }
 
     /// Writes a small file as a whole. It is durable when this returns; after a crash the path has either the old
     /// content or the new one.

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Distinguishes the failures of a disk by the messages of their exceptions. Java offers nothing else, and the messages
@@ -16,18 +15,14 @@ public final class DiskError {
     private static final int FULL_NUMBER = 28;
     private static final int QUOTA_NUMBER = 122;
 
-    private static final List<String> BROKEN = texts("Input/output error", Libc.text(BROKEN_NUMBER));
-    private static final List<String> FULL = texts(
+    private static final List<String> BROKEN = List.of("Input/output error", Libc.text(BROKEN_NUMBER));
+    private static final List<String> FULL = List.of(
             "No space left on device",
             "Disk quota exceeded",
             Libc.text(FULL_NUMBER),
             Libc.text(QUOTA_NUMBER));
 
     private DiskError() {}
-
-    private static List<String> texts(String... texts) {
-        return Stream.of(texts).map(text -> text.toLowerCase(Locale.ROOT)).distinct().toList();
-    }
 
     /// ENOSPC or EDQUOT: writing can continue when there is room again.
     public static boolean isFull(IOException e) {
@@ -43,6 +38,6 @@ public final class DiskError {
         @Nullable
         String message = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
         String lower = message == null ? "" : message.toLowerCase(Locale.ROOT);
-        return texts.stream().anyMatch(lower::contains);
+        return texts.stream().anyMatch(text -> lower.contains(text.toLowerCase(Locale.ROOT)));
     }
 }

@@ -1,7 +1,6 @@
 package io.openwit.base.disk;
 
 import static com.sun.nio.file.ExtendedOpenOption.DIRECT;
-import static io.openwit.base.disk.DiskFile.BLOCK_BYTES;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE;
@@ -31,39 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// aside during each operation and restored afterwards. An interrupt during an operation still closes the channel. If
 /// the file is open for writing, the caller gets the exception; if it is open for reading, it is opened again.
 public final class FileDisk implements Disk {
-    /// Size of the blocks that are written past the page cache. Their addresses and file offsets are multiples of
-    /// [DiskFile#BLOCK_BYTES].
-    private static final int DIRECT_BYTES = 1 << 20;
-
     @Override
     public DiskFile create(Path path) throws IOException {
         return new ChannelFile(path, FileChannel.open(path, CREATE, TRUNCATE_EXISTING, READ, WRITE), false);
-    }
-
-    /// Writes past the page cache if the file system allows it: zeros need no copy in memory, and the disk gets large
-    /// blocks.
-    @Override
-    public void createZeros(Path path, long bytes) throws IOException {
-        boolean interrupted = Thread.interrupted();
-        try (FileChannel file = FileChannel.open(path, CREATE, TRUNCATE_EXISTING, WRITE, DIRECT)) {
-            ByteBuffer zeros =
-                    ByteBuffer.allocateDirect(DIRECT_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
-            for (long at = 0; at < bytes;) {
-                at += file.write(zeros.clear().limit((int) Math.min(DIRECT_BYTES, bytes - at)), at);
-            }
-            file.force(false);
-        } catch (UnsupportedOperationException _) {
-            Disk.super.createZeros(path, bytes);
-        } catch (IOException e) {
-            if (DiskError.isFull(e) || DiskError.isBroken(e)) {
-                throw e;
-            }
-            // The file system does not allow direct writes, or needs a larger alignment. The JDK has no exception type
-            // for it.
-            Disk.super.createZeros(path, bytes);
-        } finally {
-            ChannelFile.restore(interrupted);
-        }
     }
 
     @Override
@@ -121,15 +90,10 @@ public final class FileDisk implements Disk {
     @Override
     public void createDirectories(Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath();
-        if (Files.isDirectory(absolute)) {
-            return;
-        }
         Path parent = absolute.getParent();
-        if (parent != null) {
+        if (parent != null && !Files.isDirectory(absolute)) {
             createDirectories(parent);
-        }
-        Files.createDirectories(absolute);
-        if (parent != null) {
+            Files.createDirectories(absolute);
             syncDirectory(parent);
         }
     }
@@ -260,7 +224,8 @@ public final class FileDisk implements Disk {
                 if (DiskError.isFull(e) || DiskError.isBroken(e)) {
                     throw e;
                 }
-                return false; // as in createZeros
+                // The file system allows no direct writes, or needs a larger alignment. No exception type says so.
+                return false;
             } finally {
                 restore(interrupted);
             }
@@ -271,9 +236,9 @@ public final class FileDisk implements Disk {
             boolean interrupted = Thread.interrupted();
             int from = buffer.position();
             try {
-                while (true) {
+                for (int read = 0; read >= 0 && buffer.hasRemaining();) {
                     try {
-                        return readFully(buffer, offset);
+                        read = channel.read(buffer, offset + buffer.position() - from);
                     } catch (ClosedByInterruptException e) {
                         interrupted |= Thread.interrupted();
                         if (!reopens) {
@@ -283,21 +248,10 @@ public final class FileDisk implements Disk {
                         channel = FileChannel.open(path, READ);
                     }
                 }
+                return buffer.position() - from;
             } finally {
                 restore(interrupted);
             }
-        }
-
-        private int readFully(ByteBuffer buffer, long offset) throws IOException {
-            int total = 0;
-            while (buffer.hasRemaining()) {
-                int read = channel.read(buffer, offset + total);
-                if (read < 0) {
-                    break;
-                }
-                total += read;
-            }
-            return total;
         }
 
         @Override

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// The functions of the C library that Java does not offer. Each is linked at its first call. A call boxes its
 /// arguments, so none suits the path of a row. Thread-safe.
 @SuppressWarnings({"restricted", "ImmutableEnumChecker"})
-enum Libc {
+public enum Libc {
     OPEN(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT), Linker.Option.firstVariadicArg(2)),
     CLOSE(FunctionDescriptor.of(JAVA_INT, JAVA_INT)),
     MEMFD_CREATE(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT)),
@@ -26,6 +26,9 @@ enum Libc {
     MMAP(FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG)),
     MADVISE(FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT)),
     MUNMAP(FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG)),
+    FCNTL(FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT), Linker.Option.firstVariadicArg(2)),
+    SIGNAL(FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG)),
+    EXECV(FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS)),
     STRERROR(FunctionDescriptor.of(ADDRESS, JAVA_INT));
 
     private static final int LONGEST_TEXT = 1024;
@@ -51,7 +54,7 @@ enum Libc {
         return address.isPresent() && System.getProperty("os.name", "").equals("Linux");
     }
 
-    Object call(Object... arguments) {
+    public Object call(Object... arguments) {
         try {
             return handle().invokeWithArguments(arguments);
         } catch (Throwable e) {

@@ -25,14 +25,7 @@ final class LinuxFile implements AutoCloseable {
 
     /// @param access [#READ_ONLY] or [#WRITE_ONLY]
     static LinuxFile open(Path path, int access) throws IOException {
-        int number;
-        try (Arena arena = Arena.ofConfined()) {
-            number = (int) Libc.OPEN.call(arena.allocateFrom(path.toString()), access);
-        }
-        if (number < 0) {
-            throw new IOException(path + " cannot be opened for a system call");
-        }
-        return new LinuxFile(number);
+        return opened(Libc.OPEN, path.toString(), access, path + " cannot be opened for a system call");
     }
 
     /// Creates an empty file in memory. Source: memfd_create(2).
@@ -40,14 +33,17 @@ final class LinuxFile implements AutoCloseable {
         if (!Libc.MEMFD_CREATE.isThere()) {
             throw new IOException("this system has no files in memory");
         }
-        int number;
+        return opened(Libc.MEMFD_CREATE, "openwit", MFD_CLOEXEC, "a file in memory cannot be created");
+    }
+
+    private static LinuxFile opened(Libc function, String name, int flags, String failure) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
-            number = (int) Libc.MEMFD_CREATE.call(arena.allocateFrom("openwit"), MFD_CLOEXEC);
+            int number = (int) function.call(arena.allocateFrom(name), flags);
+            if (number < 0) {
+                throw new IOException(failure);
+            }
+            return new LinuxFile(number);
         }
-        if (number < 0) {
-            throw new IOException("a file in memory cannot be created");
-        }
-        return new LinuxFile(number);
     }
 
     /// Reserves disk space with one system call.

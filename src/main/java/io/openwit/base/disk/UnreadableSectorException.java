@@ -5,8 +5,6 @@ import java.nio.file.Path;
 
 /// A part of a file cannot be read. Callers try again until the read succeeds or the content counts as lost.
 public final class UnreadableSectorException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final String place;
 
     public UnreadableSectorException(Path file, long offset, IOException cause) {

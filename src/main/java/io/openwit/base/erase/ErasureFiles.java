@@ -31,27 +31,17 @@ final class ErasureFiles {
         this.disk = disk;
         this.directory = directory;
         for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
-            Optional<TenantId> tenant = tenantOf(name);
-            if (tenant.isEmpty()) {
-                continue;
+            String tenant = name.endsWith(SUFFIX) ? name.substring(0, name.length() - SUFFIX.length()) : "";
+            if (!TenantId.hasForm(tenant)) {
+                continue; // this node has not written the file
             }
             try {
-                read(tenant.get()).ifPresent(erasure -> erasures.put(erasure.tenant(), erasure));
+                read(new TenantId(tenant)).ifPresent(erasure -> erasures.put(erasure.tenant(), erasure));
             } catch (DamagedFileException e) {
-                alarms.raise(Alarm.ERASURE_UNFINISHED, tenant.get().value(), e.getMessage() + "; it is unknown"
+                alarms.raise(Alarm.ERASURE_UNFINISHED, tenant, e.getMessage() + "; it is unknown"
                         + " whether the erasure has finished: replace the file by its copy from a backup and restart"
                         + " the node, or erase the tenant again");
             }
-        }
-    }
-
-    private static Optional<TenantId> tenantOf(String name) {
-        try {
-            return name.endsWith(SUFFIX)
-                    ? Optional.of(new TenantId(name.substring(0, name.length() - SUFFIX.length())))
-                    : Optional.empty();
-        } catch (IllegalArgumentException _) {
-            return Optional.empty(); // this node has not written the file
         }
     }
 

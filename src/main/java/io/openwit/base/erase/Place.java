@@ -1,17 +1,18 @@
 package io.openwit.base.erase;
 
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Set;
 
 /// A place on a node that has data of tenants, in the order of their erasure.
 public enum Place {
-    STORAGE("storage"),
-    ARCHIVE("archive"),
-    BATCH_LETTERS("batch-letters"),
-    INPUT_LETTERS("input-letters"),
-    QUARANTINE("quarantine"),
-    WAL("wal"),
-    POSTGRES("postgres");
+    STORAGE,
+    ARCHIVE,
+    BATCH_LETTERS,
+    INPUT_LETTERS,
+    QUARANTINE,
+    WAL,
+    POSTGRES;
 
     /// These delete whole files, which cannot tell earlier rows from later ones. The tenant is paused until they are
     /// done.
@@ -21,20 +22,14 @@ public enum Place {
     /// the conversion of a damaged landing file adds to the quarantine.
     static final Set<Place> AFTER_PAUSE = Set.of(QUARANTINE, WAL, POSTGRES);
 
-    private final String label;
-
-    Place(String label) {
-        this.label = label;
-    }
-
     /// The name in files, on the admin port and in the output of the command.
     public String label() {
-        return label;
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     static Place ofLabel(String label) {
         return Arrays.stream(values())
-                .filter(place -> place.label.equals(label))
+                .filter(place -> place.label().equals(label))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown place: " + label));
     }

@@ -195,10 +195,6 @@ public final class BatchHeader {
         return bytes.get(2);
     }
 
-    public int fingerprintVersion() {
-        return bytes.get(3);
-    }
-
     public int rows() {
         return rows;
     }

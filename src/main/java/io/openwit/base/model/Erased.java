@@ -1,57 +1,39 @@
 package io.openwit.base.model;
 
 /// What the erasures of tenants mean for the components that carry batches. Thread-safe.
+///
+/// The default answers are those of a node that has never erased a tenant.
 public interface Erased {
     /// No tenant was ever erased.
-    Erased NOTHING = new Erased() {
-        @Override
-        public boolean covers(TenantId tenant, BatchId batch) {
-            return false;
-        }
-
-        @Override
-        public boolean mayCoverWrongly(TenantId tenant, BatchId batch, long senderEpoch) {
-            return false;
-        }
-
-        @Override
-        public boolean coversAnyOf(NodeId node, long epoch) {
-            return false;
-        }
-
-        @Override
-        public boolean isPaused(TenantId tenant) {
-            return false;
-        }
-
-        @Override
-        public boolean isLeavingStorage(TenantId tenant) {
-            return false;
-        }
-
-        @Override
-        public long changes() {
-            return 0;
-        }
-    };
+    Erased NOTHING = new Erased() {};
 
     /// Whether the batch was accepted before an erasure of its tenant. Such a batch is never stored or sent again.
-    boolean covers(TenantId tenant, BatchId batch);
+    default boolean covers(TenantId tenant, BatchId batch) {
+        return false;
+    }
 
     /// Whether a batch that [#covers] names may have been accepted after the erasure all the same. A node that starts
     /// on a restored or empty disk can use an epoch below the cut, until storage tells it a higher one.
     ///
     /// @param senderEpoch of the running node that sends its own batch
-    boolean mayCoverWrongly(TenantId tenant, BatchId batch, long senderEpoch);
+    default boolean mayCoverWrongly(TenantId tenant, BatchId batch, long senderEpoch) {
+        return false;
+    }
 
     /// Whether [#covers] may be true for a batch that the node accepted in this epoch.
-    boolean coversAnyOf(NodeId node, long epoch);
+    default boolean coversAnyOf(NodeId node, long epoch) {
+        return false;
+    }
 
     /// Whether the WAL must refuse the tenant's batches, because an erasure would take them too.
-    boolean isPaused(TenantId tenant);
+    default boolean isPaused(TenantId tenant) {
+        return false;
+    }
 
     /// Whether the storage of this node is deleting all files of the tenant, and so must not begin new ones.
-    boolean isLeavingStorage(TenantId tenant);
+    default boolean isLeavingStorage(TenantId tenant) {
+        return false;
+    }
 
     /// Whether storage may take a batch that is not erased. Storage asks this for each batch that it is about to write.
     default boolean mayLand(TenantId tenant, BatchId batch) {
@@ -59,5 +41,7 @@ public interface Erased {
     }
 
     /// A number that rises after [#covers] has become true for further batches.
-    long changes();
+    default long changes() {
+        return 0;
+    }
 }

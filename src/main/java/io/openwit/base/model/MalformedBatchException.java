@@ -2,8 +2,6 @@ package io.openwit.base.model;
 
 /// The bytes are not a valid batch: they have an unknown version, are truncated or contradict each other.
 public sealed class MalformedBatchException extends Exception permits UnknownVersionException {
-    private static final long serialVersionUID = 1;
-
     public MalformedBatchException(String message) {
         super(message);
     }

@@ -1,18 +1,9 @@
 package io.openwit.base.natives;
 
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 
 /// A function of a C library, for calls that are not made for each row or record.
 public record CFunction(MethodHandle handle) {
-    /// A function of the system's C library.
-    @SuppressWarnings("restricted")
-    public static CFunction ofSystem(String name, FunctionDescriptor type, Linker.Option... options) {
-        Linker linker = Linker.nativeLinker();
-        return new CFunction(linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type, options));
-    }
-
     /// @return the boxed result, which the caller casts; it has no meaning for a function without one
     public Object call(Object... arguments) {
         try {

@@ -4,8 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Ends a command that could not do its work. The message is one line: what, where, and what to do.
 public final class CommandException extends Exception {
-    private static final long serialVersionUID = 1;
-
     private final int exitCode;
 
     private CommandException(int exitCode, String message, @Nullable Throwable cause) {

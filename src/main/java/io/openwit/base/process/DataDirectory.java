@@ -10,7 +10,6 @@ import io.openwit.base.natives.UnpackedLibraries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The directory of one node. One process at a time can hold it. The lock belongs to the operating system, so it ends
 /// with the process, however the process ends.
@@ -81,9 +79,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private static boolean taken(FileChannel file) throws IOException {
         try {
-            @Nullable
-            FileLock held = file.tryLock();
-            return held != null;
+            return file.tryLock() != null;
         } catch (OverlappingFileLockException e) {
             return false;
         }

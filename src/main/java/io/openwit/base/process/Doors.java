@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +19,9 @@ public final class Doors {
     public static final Duration ACCESS_CHECK = Duration.ofSeconds(1);
 
     private static final Logger LOG = Logger.getLogger(Doors.class.getName());
-    private static final String[] ORDER = {"grpc", "http", "bulk", "flight", "admin", "gossip", "probes"};
+    private static final List<String> ORDER = List.of("grpc", "http", "bulk", "flight", "admin", "gossip", "probes");
 
-    private final Map<String, String> open = new LinkedHashMap<>();
+    private final Map<String, String> open = new ConcurrentHashMap<>();
 
     /// Starts to listen on an address.
     @FunctionalInterface
@@ -35,9 +37,7 @@ public final class Doors {
             throws CommandException {
         try {
             int taken = opening.open();
-            synchronized (this) {
-                open.put(name, new HostPort(host, taken).toString());
-            }
+            open.put(name, new HostPort(host, taken).toString());
             LOG.fine("door open: name=" + name + " address=" + new HostPort(host, taken));
         } catch (IOException | RuntimeException e) {
             throw CommandException.usage(portKey.name() + ": " + why(e, new HostPort(host, port)), e);
@@ -65,14 +65,9 @@ public final class Doors {
     }
 
     /// Maps the name of each open door to its HOST:PORT.
-    public synchronized Map<String, String> addresses() {
+    public Map<String, String> addresses() {
         Map<String, String> ordered = new LinkedHashMap<>();
-        for (String name : ORDER) {
-            String address = open.get(name);
-            if (address != null) {
-                ordered.put(name, address);
-            }
-        }
+        ORDER.stream().filter(open::containsKey).forEach(name -> ordered.put(name, open.get(name)));
         return ordered;
     }
 

@@ -1,10 +1,6 @@
 package io.openwit.base.process;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
-import io.openwit.base.natives.CFunction;
-import java.lang.foreign.FunctionDescriptor;
+import io.openwit.base.disk.Libc;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
@@ -58,7 +54,6 @@ public final class HangUpSignal {
     /// handler for an ignored SIGHUP. The default action would end the process, so a C function without any effect
     /// handles the signal until the JVM does.
     private static void stopIgnoring() {
-        CFunction signal = CFunction.ofSystem("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-        signal.call(SIGHUP, Linker.nativeLinker().defaultLookup().findOrThrow("getpid"));
+        Libc.SIGNAL.call(SIGHUP, Linker.nativeLinker().defaultLookup().findOrThrow("getpid").address());
     }
 }

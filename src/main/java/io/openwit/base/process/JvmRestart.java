@@ -1,15 +1,11 @@
 package io.openwit.base.process;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.natives.CFunction;
+import io.openwit.base.disk.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.Charset;
 import java.nio.file.DirectoryStream;
@@ -80,10 +76,9 @@ final class JvmRestart {
 
     /// The JVM handles a signal on threads of its own, which `execv` would end before they end the process.
     private static void leaveSignalsToTheSystem() throws InterruptedException {
-        CFunction signal = CFunction.ofSystem("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
         for (int number : STOP_SIGNALS) {
-            if ((long) signal.call(number, SIG_DFL) == SIG_IGN) {
-                signal.call(number, SIG_IGN);
+            if ((long) Libc.SIGNAL.call(number, SIG_DFL) == SIG_IGN) {
+                Libc.SIGNAL.call(number, SIG_IGN);
             }
         }
         Thread.sleep(CAUGHT_SIGNAL_TIME);
@@ -97,13 +92,11 @@ final class JvmRestart {
 
     /// Java's files would stay open in the next JVM. Other descriptors have to, such as that of `--config /dev/fd/63`.
     private static void closeJarsAtExecute() throws IOException {
-        CFunction fcntl = CFunction.ofSystem("fcntl", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT),
-                Linker.Option.firstVariadicArg(2));
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
             for (Path descriptor : descriptors) {
                 if (isOfClasses(descriptor)) {
                     int number = Integer.parseInt(descriptor.toFile().getName());
-                    fcntl.call(number, F_SETFD, FD_CLOEXEC);
+                    Libc.FCNTL.call(number, F_SETFD, FD_CLOEXEC);
                 }
             }
         }
@@ -120,7 +113,6 @@ final class JvmRestart {
 
     /// Never returns normally.
     private static void execute(List<String> command) throws IOException {
-        CFunction execv = CFunction.ofSystem("execv", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
         int result;
         try (Arena arena = Arena.ofConfined()) {
             // The last pointer stays null, and so ends the list.
@@ -128,7 +120,7 @@ final class JvmRestart {
             for (int i = 0; i < command.size(); i++) {
                 arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
             }
-            result = (int) execv.call(arena.allocateFrom(launcher()), arguments);
+            result = (int) Libc.EXECV.call(arena.allocateFrom(launcher()), arguments);
         }
         throw new IOException("execv of " + command.getFirst() + " returned " + result);
     }

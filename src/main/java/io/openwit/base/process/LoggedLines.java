@@ -19,13 +19,6 @@ final class LoggedLines extends OutputStream {
     }
 
     @Override
-    public synchronized void write(byte[] bytes, int offset, int length) {
-        for (int i = offset; i < offset + length; i++) {
-            write(bytes[i]);
-        }
-    }
-
-    @Override
     public synchronized void write(int next) {
         if (next != '\n') {
             line.write(next);

@@ -2,6 +2,7 @@ package io.openwit.base.telemetry;
 
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -43,6 +44,11 @@ public final class Alarms {
             metrics.alarms.labelValues(name).set(1);
             LOG.log(Level.WARNING, "alarm raised: {0}: {1}", new Object[] {name, detail});
         }
+    }
+
+    /// Raises an alarm if there is a detail, and clears it otherwise.
+    public void set(Alarm alarm, String subject, Optional<String> detail) {
+        detail.ifPresentOrElse(words -> raise(alarm, subject, words), () -> clear(alarm, subject));
     }
 
     public void clear(Alarm alarm) {

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
 import org.junit.jupiter.api.Test;
 
 class CFunctionTest {
-    private final CFunction abs = CFunction.ofSystem("abs", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+    @SuppressWarnings("restricted")
+    private final CFunction abs = new CFunction(Linker.nativeLinker().downcallHandle(
+            Linker.nativeLinker().defaultLookup().findOrThrow("abs"), FunctionDescriptor.of(JAVA_INT, JAVA_INT)));
 
     @Test
     void callReturnsTheResultOfTheFunction() {
