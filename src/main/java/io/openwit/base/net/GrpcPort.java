@@ -33,9 +33,33 @@ public final class GrpcPort {
 
     /// A server whose connections have a [HeadDeadline] and an [Http2Guard].
     public static NettyServerBuilder builder(InetSocketAddress address, ServerCredentials credentials) {
-        return NettyServerBuilder.forAddress(address, around(credentials, Setup::new))
+        return NettyServerBuilder.forAddress(address, atFirstBytes(credentials, GrpcPort::guard))
                 .maxInboundMetadataSize(LargeHeaders.ANNOUNCED_BYTES)
                 .handshakeTimeout(HeadDeadline.LIMIT.toNanos(), NANOSECONDS);
+    }
+
+    /// Credentials that prepare each connection when its first bytes arrive. By then gRPC has added the handler of TLS.
+    ///
+    /// @param setup gets a new connection's HTTP/2 handler and a place before TLS; returns the task for the first bytes
+    public static ServerCredentials atFirstBytes(
+            ServerCredentials credentials,
+            BiFunction<GrpcHttp2ConnectionHandler, ChannelHandlerContext, Runnable> setup) {
+        return around(credentials, (http2, negotiation) -> new ChannelInboundHandlerAdapter() {
+            private Runnable task = () -> {};
+
+            @Override
+            public void handlerAdded(ChannelHandlerContext context) {
+                task = setup.apply(http2, context);
+                context.pipeline().addAfter(context.name(), null, negotiation);
+            }
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object bytes) {
+                task.run();
+                context.fireChannelRead(bytes);
+                context.pipeline().remove(this);
+            }
+        });
     }
 
     /// Credentials that negotiate as the given ones do, but give each connection another first handler.
@@ -75,29 +99,13 @@ public final class GrpcPort {
                 .add("grpc-message", "the metadata is larger than " + LargeHeaders.MAX_BYTES + " bytes");
     }
 
-    /// Stands before gRPC's handlers until the first bytes arrive. By then gRPC has added the handler of TLS.
-    private static final class Setup extends ChannelInboundHandlerAdapter {
-        private final GrpcHttp2ConnectionHandler http2;
-        private final ChannelHandler negotiation;
-        private final HeadDeadline deadline = new HeadDeadline();
-
-        Setup(GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation) {
-            this.http2 = http2;
-            this.negotiation = negotiation;
-        }
-
-        @Override
-        public void handlerAdded(ChannelHandlerContext context) {
-            context.pipeline().addBefore(context.name(), null, deadline).addAfter(context.name(), null, negotiation);
-        }
-
-        @Override
-        public void channelRead(ChannelHandlerContext context, Object bytes) {
-            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+    private static Runnable guard(GrpcHttp2ConnectionHandler http2, ChannelHandlerContext first) {
+        HeadDeadline deadline = new HeadDeadline();
+        first.pipeline().addBefore(first.name(), null, deadline);
+        return () -> {
+            ChannelHandlerContext tls = first.pipeline().context(SslHandler.class);
             Http2Guard guard = new Http2Guard(http2, deadline, GrpcPort::tooLarge, false);
-            context.pipeline().addAfter((tls == null ? context : tls).name(), null, guard);
-            context.fireChannelRead(bytes);
-            context.pipeline().remove(this);
-        }
+            first.pipeline().addAfter((tls == null ? first : tls).name(), null, guard);
+        };
     }
 }

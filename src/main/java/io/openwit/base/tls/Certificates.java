@@ -43,13 +43,14 @@ public final class Certificates implements Stepper {
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
     private final List<CheckingDoor> checkingDoors = new ArrayList<>();
+    private final List<Stepper> reloads = new ArrayList<>();
     private final Job recheck;
 
     /// A certificate with its key, and what shows it in handshakes.
-    private record Shown(Path file, ReloadedFiles<Identity> files, AdvancedTlsX509KeyManager keys) {}
+    private record Shown(Path file, AdvancedTlsX509KeyManager keys, Supplier<CertificateChain> chain) {}
 
     /// The CAs of a file, and what checks certificates with them.
-    private record Trusted(ReloadedFiles<List<X509Certificate>> files, AdvancedTlsX509TrustManager check) {}
+    private record Trusted(AdvancedTlsX509TrustManager check, Supplier<List<X509Certificate>> authorities) {}
 
     /// A door that asks its clients for certificates.
     private record CheckingDoor(ForgetfulContext sessions, CertifiedClients clients) {}
@@ -72,7 +73,7 @@ public final class Certificates implements Stepper {
             return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertifiedClients(List::of, clocks));
         }
         CheckingDoor door = new CheckingDoor(
-                new ForgetfulContext(contexts), new CertifiedClients(trust.get().files()::current, clocks));
+                new ForgetfulContext(contexts), new CertifiedClients(trust.get().authorities(), clocks));
         checkingDoors.add(door);
         return new ServerTls(door.sessions().context(), clients, door.clients());
     }
@@ -103,15 +104,14 @@ public final class Certificates implements Stepper {
         List<Path> both = List.of(certificate, files.key().orElseThrow());
         Shown known = shown.get(both);
         if (known == null) {
-            ReloadedFiles<Identity> opened = ReloadedFiles.open(
-                    Alarm.CERTIFICATE_FILE,
-                    both,
-                    (contents, _) -> Identity.of(
-                            () -> new PemFile(both.get(0), contents.get(0)),
-                            () -> new PemFile(both.get(1), contents.get(1))),
-                    clocks,
-                    telemetry);
-            known = new Shown(certificate, opened, keys(opened.current()));
+            AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
+            known = new Shown(certificate, keys, reloaded(both, (contents, _) -> {
+                Identity identity = Identity.of(
+                        () -> new PemFile(both.get(0), contents.get(0)),
+                        () -> new PemFile(both.get(1), contents.get(1)));
+                show(identity, keys);
+                return identity.chain();
+            }));
             shown.put(both, known);
             watch(known);
         }
@@ -125,16 +125,22 @@ public final class Certificates implements Stepper {
         Path file = files.authorities().get();
         Trusted known = trusted.get(file);
         if (known == null) {
-            ReloadedFiles<List<X509Certificate>> opened = ReloadedFiles.open(
-                    Alarm.CERTIFICATE_FILE,
-                    List.of(file),
-                    (contents, _) -> new PemFile(file, contents.getFirst()).certificates(),
-                    clocks,
-                    telemetry);
-            known = new Trusted(opened, check(opened.current()));
+            AdvancedTlsX509TrustManager check = check(List.of());
+            known = new Trusted(check, reloaded(List.of(file), (contents, before) -> {
+                List<X509Certificate> authorities = new PemFile(file, contents.getFirst()).certificates();
+                trust(authorities, check);
+                before.filter(old -> !old.equals(authorities)).ifPresent(_ -> recheck.runSoon());
+                return authorities;
+            }));
             trusted.put(file, known);
         }
         return Optional.of(known);
+    }
+
+    private <T> Supplier<T> reloaded(List<Path> files, ReloadedFiles.Loader<T> loader) throws MistakenFileException {
+        ReloadedFiles<T> opened = ReloadedFiles.open(Alarm.CERTIFICATE_FILE, files, loader, clocks, telemetry);
+        reloads.add(opened);
+        return opened::current;
     }
 
     /// Shows a certificate in handshakes.
@@ -170,27 +176,13 @@ public final class Certificates implements Stepper {
     /// Takes over files that have changed, and checks the clients again if that is due.
     @Override
     public boolean step() {
-        for (Shown each : shown.values()) {
-            Identity before = each.files().current();
-            each.files().step();
-            if (!each.files().current().equals(before)) {
-                show(each.files().current(), each.keys());
-            }
-            watch(each);
-        }
-        for (Trusted each : trusted.values()) {
-            List<X509Certificate> before = each.files().current();
-            each.files().step();
-            if (!each.files().current().equals(before)) {
-                trust(each.files().current(), each.check());
-                recheck.runSoon();
-            }
-        }
+        reloads.forEach(Stepper::step);
+        shown.values().forEach(this::watch);
         return recheck.step();
     }
 
     private void watch(Shown each) {
-        CertificateChain chain = each.files().current().chain();
+        CertificateChain chain = each.chain().get();
         alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));
         if (shownAsClient.contains(each)) {
             alarm(Alarm.CERTIFICATE_USAGE, each.file(), chain.unfitForClients());
@@ -198,9 +190,7 @@ public final class Certificates implements Stepper {
     }
 
     private void alarm(Alarm alarm, Path file, Optional<String> finding) {
-        finding.ifPresentOrElse(
-                words -> telemetry.alarms().raise(alarm, file.toString(), file + ": " + words),
-                () -> telemetry.alarms().clear(alarm, file.toString()));
+        telemetry.alarms().set(alarm, file.toString(), finding.map(words -> file + ": " + words));
     }
 
     private void recheckClients() {

@@ -5,19 +5,30 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
 
 /// A connection of a gRPC server, or of another Netty server.
 record NettyLink(Channel channel, SocketAddress client) implements Handshakes.Link {
-    /// Closes the connection if the door refuses the client of a handshake that has succeeded.
-    void admitOrCut(Handshakes handshakes, SslHandler tls) {
-        if (!handshakes.admits(this, tls.engine().getSession())) {
-            ChannelPipeline pipeline = channel.pipeline();
-            pipeline.addAfter(pipeline.context(tls).name(), null, new Discard());
-            cut();
-        }
+    /// Passes the result of a connection's handshake on, and closes the connection if the door refuses its client.
+    static void watch(Channel channel, Handshakes handshakes, boolean isGrpc) {
+        NettyLink link = new NettyLink(channel, channel.remoteAddress());
+        ChannelPipeline pipeline = channel.pipeline();
+        SslHandler tls = pipeline.get(SslHandler.class);
+        // Netty calls this before it passes on any bytes of a request.
+        tls.handshakeFuture().addListener(handshake -> {
+            if (!handshake.isSuccess()) {
+                handshakes.failed(link.client, handshake.cause());
+            } else if (isGrpc && !ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
+                // gRPC closes such a connection.
+                handshakes.refused(link.client, "the client does not offer HTTP/2 (ALPN h2), which gRPC needs");
+            } else if (!handshakes.admits(link, tls.engine().getSession())) {
+                pipeline.addAfter(pipeline.context(tls).name(), null, new Discard());
+                link.cut();
+            }
+        });
     }
 
     /// Closes at the handler of TLS. A close that passes gRPC's handler waits for the open streams without a limit.

@@ -9,6 +9,7 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Decodes private keys. The JDK reads PKCS #8 only, so the two older formats of OpenSSL are wrapped in it.
 ///
@@ -42,8 +43,8 @@ final class PrivateKeyFormat {
     static PrivateKey decode(String label, byte[] key) {
         byte[] pkcs8 = switch (label) {
             case "PRIVATE KEY" -> key;
-            case "RSA PRIVATE KEY" -> wrap(RSA, key);
-            case "EC PRIVATE KEY" -> wrap(join(EC, curve(key)), key);
+            case "RSA PRIVATE KEY" -> wrap(element(SEQUENCE, RSA), key);
+            case "EC PRIVATE KEY" -> wrap(element(SEQUENCE, EC, curve(key)), key);
             default -> throw new IllegalArgumentException(
                     "a " + label + " cannot be used: create an RSA, EC or Ed25519 key");
         };
@@ -61,8 +62,7 @@ final class PrivateKeyFormat {
     }
 
     private static byte[] wrap(byte[] algorithm, byte[] key) {
-        return element(SEQUENCE, join(
-                element(INTEGER, VERSION), join(element(SEQUENCE, algorithm), element(OCTET_STRING, key))));
+        return element(SEQUENCE, element(INTEGER, VERSION), algorithm, element(OCTET_STRING, key));
     }
 
     /// The object identifier of the curve. RFC 5915 requires it in a file, but Bouncy Castle leaves it out. The length
@@ -109,28 +109,19 @@ final class PrivateKeyFormat {
         return value;
     }
 
-    private static byte[] element(int tag, byte[] content) {
+    private static byte[] element(int tag, byte[]... parts) {
+        int length = Stream.of(parts).mapToInt(part -> part.length).sum();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(tag);
-        if (content.length < 0x80) {
-            out.write(content.length);
-        } else {
-            // Two bytes are enough for any key, and DER allows no leading zero.
-            boolean isShort = content.length < 0x100;
-            out.write(isShort ? 0x81 : 0x82);
-            if (!isShort) {
-                out.write(content.length >> 8);
-            }
-            out.write(content.length);
+        // Two bytes are enough for the length of any key, and DER allows no leading zero.
+        if (length >= 0x100) {
+            out.write(0x82);
+            out.write(length >> 8);
+        } else if (length >= 0x80) {
+            out.write(0x81);
         }
-        out.writeBytes(content);
-        return out.toByteArray();
-    }
-
-    private static byte[] join(byte[] first, byte[] second) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes(first);
-        out.writeBytes(second);
+        out.write(length);
+        Stream.of(parts).forEach(out::writeBytes);
         return out.toByteArray();
     }
 }

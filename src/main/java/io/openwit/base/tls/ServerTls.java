@@ -2,6 +2,7 @@ package io.openwit.base.tls;
 
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
+import io.grpc.netty.NettySslContextServerCredentials;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
@@ -11,7 +12,9 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.openwit.base.net.GrpcPort;
 import io.openwit.base.telemetry.Audit;
 import java.util.Arrays;
 import java.util.List;
@@ -88,8 +91,11 @@ public final class ServerTls {
     ///
     /// @param door the name of the door in the audit file, which gets the refused handshakes
     public ServerCredentials forGrpc(String door, Audit audit) {
-        return WatchedGrpcTls.of(
-                netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2), new Handshakes(door, audit, certified));
+        Handshakes handshakes = new Handshakes(door, audit, certified);
+        // gRPC's public interfaces show only connections whose handshake has succeeded.
+        return GrpcPort.atFirstBytes(
+                NettySslContextServerCredentials.create(netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2)),
+                (_, first) -> () -> NettyLink.watch(first.channel(), handshakes, true));
     }
 
     /// As [#forGrpc(String, Audit)], for a door that may have no TLS.
@@ -105,7 +111,16 @@ public final class ServerTls {
         List<String> ciphers = Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
                 .filter(WEAK_CIPHERS.asMatchPredicate().negate())
                 .toList();
-        return new NettyTls(netty(ciphers, HTTP), new Handshakes(door, audit, certified), computations);
+        SslContext settings = netty(ciphers, HTTP);
+        Handshakes handshakes = new Handshakes(door, audit, certified);
+        return channel -> {
+            HandshakeTasks tasks = new HandshakeTasks(channel, computations);
+            SslHandler tls = settings.newHandler(channel.alloc(), tasks);
+            tls.setHandshakeTimeoutMillis(0);
+            channel.pipeline().addLast(tasks, tls);
+            NettyLink.watch(channel, handshakes, false);
+            return tls;
+        };
     }
 
     private SslContext netty(List<String> ciphers, ApplicationProtocolConfig applications) {
