@@ -3,6 +3,7 @@ package io.openwit.base.postgres;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -13,8 +14,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -198,10 +197,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         byte[] secret = new byte[24];
         random.nextBytes(secret);
         Files.createFile(passwordFile(), OWNER_READS);
-        try (FileChannel out = FileChannel.open(passwordFile(), WRITE)) {
-            out.write(ByteBuffer.wrap((HexFormat.of().formatHex(secret) + "\n").getBytes(US_ASCII)));
-            out.force(true);
-        }
+        Files.writeString(passwordFile(), HexFormat.of().formatHex(secret) + "\n", US_ASCII, WRITE, SYNC);
         List<String> command = new ArrayList<>(List.of(
                 programs.program("initdb"),
                 "--pgdata=" + unfinished,
@@ -290,14 +286,8 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             Stream.concat(SETTINGS.stream(), MEMORY_SETTINGS.stream())
                     .forEach(setting -> options.append(" -c ").append(setting));
             try {
-                run(List.of(
-                        programs.program("pg_ctl"),
-                        "start",
-                        "--pgdata=" + data(),
-                        "--log=" + dir.resolve("server.log"),
-                        "--wait",
-                        "--timeout=" + COMMAND_LIMIT_SECONDS / 2,
-                        "--options=" + options));
+                control("start", COMMAND_LIMIT_SECONDS / 2, "--log=" + dir.resolve("server.log"),
+                        "--options=" + options);
                 return free;
             } catch (IOException e) {
                 // Another process may have taken the port since freePort(). Then another port is tried. Any other error
@@ -328,21 +318,28 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
     }
 
     private void stopPostmaster() throws IOException {
-        try {
-            run(stop("fast", FAST_STOP_SECONDS));
-        } catch (IOException e) {
-            LOG.warning("embedded postgres did not stop in time: dir=" + dir + " reason=" + e.getMessage());
-            stopAtOnce();
+        if (!stop("fast", FAST_STOP_SECONDS, "did not stop in time")
+                && !stop("immediate", IMMEDIATE_STOP_SECONDS, "is killed")) {
+            kill();
         }
     }
 
-    private void stopAtOnce() throws IOException {
+    /// @param otherwise is logged if the server has not stopped
+    /// @return whether the server has stopped
+    private boolean stop(String mode, int limitSeconds, String otherwise) {
         try {
-            run(stop("immediate", IMMEDIATE_STOP_SECONDS));
+            control("stop", limitSeconds, "--mode=" + mode);
+            return true;
         } catch (IOException e) {
-            LOG.warning("embedded postgres is killed: dir=" + dir + " reason=" + e.getMessage());
-            kill();
+            LOG.warning("embedded postgres " + otherwise + ": dir=" + dir + " reason=" + e.getMessage());
+            return false;
         }
+    }
+
+    private void control(String action, int limitSeconds, String... options) throws IOException {
+        Stream<String> command = Stream.of(
+                programs.program("pg_ctl"), action, "--pgdata=" + data(), "--wait", "--timeout=" + limitSeconds);
+        run(Stream.concat(command, Stream.of(options)).toList());
     }
 
     /// Kills the server and its backends, because the next start fails while one of them is left.
@@ -362,12 +359,6 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             pause("Postgres to end");
         }
         throw new IOException(dir + ": the embedded Postgres does not end although it was killed; check its disk");
-    }
-
-    private List<String> stop(String mode, int limitSeconds) {
-        return List.of(
-                programs.program("pg_ctl"), "stop", "--pgdata=" + data(), "--mode=" + mode, "--wait",
-                "--timeout=" + limitSeconds);
     }
 
     private void run(List<String> command) throws IOException {

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -66,9 +67,6 @@ public final class MetadataDatabase implements AutoCloseable {
     /// Why the latest attempt to prepare the tables has failed; null after a success.
     private volatile @Nullable IOException lastFailure;
 
-    /// The connection that prepares the tables at this moment, so that [#close] can end a long migration.
-    private volatile @Nullable Connection migrating;
-
     /// @param connectionString with the password, if one is needed
     /// @param maxConnections how many connections may be open at once; at least 1
     /// @throws MetastoreConfigException the string is malformed
@@ -102,9 +100,7 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Gives the pool its connections.
     private static final class Connections extends PGSimpleDataSource {
-        private static final long serialVersionUID = 1;
-
-        private final transient PostgresAddress address;
+        private final PostgresAddress address;
 
         Connections(PostgresAddress address) {
             this.address = address;
@@ -207,7 +203,6 @@ public final class MetadataDatabase implements AutoCloseable {
         pool.getHikariPoolMXBean().softEvictConnections();
         // A connection outside the pool. The pool reports a time-out where Postgres has given the reason for a refusal.
         try (OpenCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
-            migrating = connection;
             new Migrations(connection, shown()).run();
             connection.commit();
         } catch (SQLException e) {
@@ -217,8 +212,6 @@ public final class MetadataDatabase implements AutoCloseable {
             IOException failure = unreachable(e);
             lastFailure = failure;
             throw failure;
-        } finally {
-            migrating = null;
         }
     }
 
@@ -336,27 +329,16 @@ public final class MetadataDatabase implements AutoCloseable {
         // A statement after a lock must see what the earlier holder wrote, whatever the default of the database is.
         try (PreparedStatement set = connection.prepareStatement("set transaction isolation level read committed;"
                 + " select " + String.join(", ", Collections.nCopies(settings.size(), "set_config(?, ?, true)")))) {
-            int index = 0;
-            for (Map.Entry<String, String> setting : settings.entrySet()) {
-                set.setString(++index, setting.getKey());
-                set.setString(++index, setting.getValue());
-            }
-            set.execute();
+            Stream<String> pairs = settings.keySet().stream().flatMap(name -> Stream.of(name, settings.get(name)));
+            Sql.bind(set, pairs.toArray()).execute();
         }
     }
 
+    /// Also ends the open calls, such as a long migration.
     @Override
     public void close() {
-        Connection connection = migrating;
-        try {
-            if (connection != null) {
-                connection.abort(Runnable::run);
-            }
-        } catch (SQLException e) {
-            throw new IllegalStateException("the driver refuses to abort a connection", e);
-        } finally {
-            pool.close();
-        }
+        calls.abort();
+        pool.close();
     }
 
     private static void rollback(Connection connection, Exception because) {
@@ -369,9 +351,7 @@ public final class MetadataDatabase implements AutoCloseable {
 
     /// Converts nanoseconds since 1970 to microseconds, the precision of Postgres.
     public static OffsetDateTime time(long nanos) {
-        return Instant.ofEpochSecond(Math.floorDiv(nanos, 1_000_000_000L), Math.floorMod(nanos, 1_000_000_000L))
-                .truncatedTo(ChronoUnit.MICROS)
-                .atOffset(ZoneOffset.UTC);
+        return Instant.ofEpochSecond(0, nanos).truncatedTo(ChronoUnit.MICROS).atOffset(ZoneOffset.UTC);
     }
 
     private IOException unreachable(SQLException e) {

@@ -5,8 +5,6 @@ package io.openwit.base.postgres;
 /// The connection string is malformed, the login is refused, the user lacks rights, or the tables are newer than this
 /// program. A node that starts ends with exit code 2. The message never contains the password.
 public final class MetastoreConfigException extends Exception {
-    private static final long serialVersionUID = 1;
-
     private final boolean mayBeOutage;
 
     public MetastoreConfigException(String message) {

@@ -56,7 +56,6 @@ public final class OpenCalls {
     final class Call implements AutoCloseable {
         private @Nullable Thread connecting;
         private @Nullable Connection connection;
-        private boolean wasInterrupted;
 
         /// Returns a connection, which the caller closes before this call.
         Connection connect(Connector connector) throws SQLException {
@@ -79,7 +78,7 @@ public final class OpenCalls {
             synchronized (OpenCalls.this) {
                 connecting = null;
                 connection = opened;
-                if (wasInterrupted) {
+                if (isAborted) {
                     var _ = Thread.interrupted();
                     abort();
                 }
@@ -94,7 +93,6 @@ public final class OpenCalls {
 
         private void abort() {
             if (connecting != null) {
-                wasInterrupted = true;
                 connecting.interrupt();
             } else if (connection != null) {
                 try {

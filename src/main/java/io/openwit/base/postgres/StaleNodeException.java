@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /// The node has been started again, perhaps on another machine, and only its latest start may write to Postgres.
 public final class StaleNodeException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public StaleNodeException(String message) {
         super(message);
     }

@@ -3,8 +3,6 @@ package io.openwit.base.postgres.address;
 /// The connection string, or a file that belongs to it, has a mistake. The message begins with the key of the
 /// configuration, and never contains the password.
 public final class AddressException extends Exception {
-    private static final long serialVersionUID = 1;
-
     AddressException(String message) {
         super(message);
     }

@@ -8,16 +8,15 @@ import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CRL;
-import java.security.cert.CRLException;
 import java.security.cert.CertStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
@@ -51,6 +50,10 @@ final class PostgresCertificates {
 
     private final Properties options;
     private final Path defaults = Path.of(System.getProperty("user.home", ""), ".postgresql");
+
+    private interface Parser<T> {
+        Collection<? extends T> parse(CertificateFactory x509, InputStream content) throws GeneralSecurityException;
+    }
 
     PostgresCertificates(Properties options) {
         this.options = options;
@@ -139,15 +142,7 @@ final class PostgresCertificates {
             throw ofOption("sslrootcert", "is needed to verify the server: name the file of its CA, or write"
                     + " sslrootcert=system for a public CA");
         }
-        try {
-            Collection<? extends Certificate> found = x509().generateCertificates(content(file.get()));
-            if (found.isEmpty()) {
-                throw new CertificateException("it has no certificate");
-            }
-            return found;
-        } catch (MistakenFileException | CertificateException e) {
-            throw unusable("sslrootcert", file.get(), e);
-        }
+        return read("sslrootcert", file.get(), "certificate", CertificateFactory::generateCertificates);
     }
 
     /// Empty if the trust store of the JVM counts.
@@ -164,14 +159,14 @@ final class PostgresCertificates {
         List<CRL> lists = new ArrayList<>();
         Optional<Path> file = file("sslcrl");
         if (file.isPresent()) {
-            lists.addAll(revocationLists("sslcrl", file.get()));
+            lists.addAll(read("sslcrl", file.get(), "revocation list", CertificateFactory::generateCRLs));
         }
         Optional<Path> directory = file("sslcrldir");
         if (directory.isPresent()) {
             int before = lists.size();
             try (DirectoryStream<Path> hashed = Files.newDirectoryStream(directory.get(), "*.r[0-9]*")) {
                 for (Path each : hashed) {
-                    lists.addAll(revocationLists("sslcrldir", each));
+                    lists.addAll(read("sslcrldir", each, "revocation list", CertificateFactory::generateCRLs));
                 }
             } catch (IOException e) {
                 throw ofOption("sslcrldir", "cannot be used: " + e);
@@ -183,15 +178,19 @@ final class PostgresCertificates {
         return lists;
     }
 
-    private static Collection<? extends CRL> revocationLists(String option, Path file) throws AddressException {
+    /// @param what the file must have at least one of
+    private static <T> Collection<? extends T> read(String option, Path file, String what, Parser<T> parser)
+            throws AddressException {
         try {
-            Collection<? extends CRL> found = x509().generateCRLs(content(file));
+            Collection<? extends T> found = parser.parse(
+                    CertificateFactory.getInstance("X.509"), new ByteArrayInputStream(ReloadedFiles.read(file)));
             if (found.isEmpty()) {
-                throw new CRLException("it has no revocation list");
+                throw new GeneralSecurityException("it has no " + what);
             }
             return found;
         } catch (MistakenFileException | GeneralSecurityException e) {
-            throw unusable(option, file, e);
+            String place = e instanceof MistakenFileException ? "" : file + ": ";
+            throw ofOption(option, "cannot be used: " + place + oneLine(e));
         }
     }
 
@@ -201,19 +200,6 @@ final class PostgresCertificates {
         return named == null
                 ? Stream.of(defaultNames).map(defaults::resolve).filter(Files::exists).findFirst()
                 : Optional.of(named).filter(name -> !name.isEmpty()).map(Path::of);
-    }
-
-    private static CertificateFactory x509() throws CertificateException {
-        return CertificateFactory.getInstance("X.509");
-    }
-
-    private static ByteArrayInputStream content(Path file) throws MistakenFileException {
-        return new ByteArrayInputStream(ReloadedFiles.read(file));
-    }
-
-    private static AddressException unusable(String option, Path file, Exception e) {
-        String place = e instanceof MistakenFileException ? "" : file + ": ";
-        return ofOption(option, "cannot be used: " + place + oneLine(e));
     }
 
     private static String oneLine(Exception e) {
