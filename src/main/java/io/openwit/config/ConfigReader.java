@@ -39,13 +39,10 @@ public final class ConfigReader {
     private static final Pattern SET = Pattern.compile("([^=\\s]+)=(.*)", Pattern.DOTALL);
     private static final String FORWARD = "--forward";
 
-    private final Function<String, @Nullable String> environment;
     private final List<String> mistakes = new ArrayList<>();
     private final SettingsReader values = new SettingsReader(ConfigKeys.all(), mistakes::add);
 
-    private ConfigReader(Function<String, @Nullable String> environment) {
-        this.environment = environment;
-    }
+    private ConfigReader() {}
 
     /// Reads a configuration without `--forward`, in which the environment sets no key.
     public static Config read(
@@ -80,26 +77,22 @@ public final class ConfigReader {
             Function<String, @Nullable String> environment,
             Function<Config, List<String>> rules)
             throws ConfigException {
-        ConfigReader reader = new ConfigReader(environment);
-        file.ifPresent(path -> reader.file(path, content));
+        ConfigReader reader = new ConfigReader();
+        file.ifPresent(path -> reader.file(path, content, environment));
         boolean fileHasKeys = reader.values.settings().written().findAny().isPresent();
         reader.override(overrides);
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
         reader.mistakes.addAll(RenameRules.mistakes(config));
-        reader.failIfMistaken(config);
-        reader.mistakes.addAll(rules.apply(config));
-        reader.failIfMistaken(config);
-        return config;
-    }
-
-    private void failIfMistaken(Config config) throws ConfigException {
+        // The rules need a value for each key.
+        List<String> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
         if (!mistakes.isEmpty()) {
             throw new ConfigException(mistakes, config);
         }
+        return config;
     }
 
-    private void file(Path file, Optional<byte[]> content) {
+    private void file(Path file, Optional<byte[]> content, Function<String, @Nullable String> environment) {
         try {
             if ((content.isPresent() ? content.get().length : Files.size(file)) > MAX_FILE_BYTES) {
                 mistakes.add(file + ": larger than " + MAX_FILE_BYTES + " bytes, the limit for a configuration");

@@ -4,6 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.gateway.rules.RuleSettings;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,14 +42,12 @@ public final class RenameRules {
 
     /// The keys that lead back to `start`, beginning with it; empty if none does.
     private static List<String> circle(String start, Map<String, String> rename) {
-        List<String> path = new ArrayList<>();
-        Set<String> seen = new HashSet<>();
+        Set<String> path = new LinkedHashSet<>();
         String key = start;
-        while (key != null && seen.add(key)) {
-            path.add(key);
+        while (key != null && path.add(key)) {
             key = rename.get(key);
         }
-        return start.equals(key) ? path : List.of();
+        return start.equals(key) ? List.copyOf(path) : List.of();
     }
 
     /// The first entry of `normalisation.drop` or `normalisation.hash` that matches a key.

@@ -52,8 +52,6 @@ public final class Job implements Stepper {
 
     /// Ends a run as neither a success nor a failure, so the alarm stays as it is.
     public static final class PutOffException extends IOException {
-        private static final long serialVersionUID = 1;
-
         private final Duration pause;
 
         public PutOffException(Duration pause, IOException cause) {

@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// The type of a key's value: how it is read, and how it is shown.
 ///
@@ -36,16 +37,16 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
     public static final long TIB = 1L << 40;
     public static final int ANY = Integer.MAX_VALUE;
 
-    private static final Pattern SIZE = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) *(|B|kB|KB|MB|GB|TB|KiB|MiB|GiB|TiB)");
-    private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) *(ms|s|m|h|d)");
+    private static final Pattern QUANTITY = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) *([A-Za-z]*)");
+    private static final Map<String, Long> BYTES_OF_UNIT = Map.of(
+            "B", 1L, "kB", 1_000L, "KB", 1_000L, "MB", 1_000_000L, "GB", 1_000_000_000L, "TB", 1_000_000_000_000L,
+            "KiB", KIB, "MiB", MIB, "GiB", GIB, "TiB", TIB);
+    private static final Map<String, Long> MILLIS_OF_UNIT =
+            Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
 
     private static final Pattern ORIGIN_FORM = Pattern.compile("\\*|null|[a-z][a-z0-9+.-]*://[^/?#@\\s]+");
 
-    public static final ValueType<Boolean> BOOLEAN = ofText("true or false", text -> switch (text) {
-        case "true" -> true;
-        case "false" -> false;
-        default -> throw new IllegalArgumentException();
-    }, String::valueOf);
+    public static final ValueType<Boolean> BOOLEAN = oneOf(List.of(true, false), String::valueOf);
 
     public static final ValueType<String> TEXT = ofText("text", text -> text, text -> text);
 
@@ -100,8 +101,6 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
     /// A value for whose mistake the reader has its own words. They take the place of the usual message, which quotes
     /// the value.
     public static final class WrongValueException extends IllegalArgumentException {
-        private static final long serialVersionUID = 1;
-
         /// @param rest what follows the name of the key in the message
         public WrongValueException(String rest) {
             super(rest);
@@ -170,17 +169,13 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
 
     /// One of the names of an enum, in lower case.
     public static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
-        Map<String, E> names = new LinkedHashMap<>();
-        for (E constant : type.getEnumConstants()) {
-            names.put(constant.name().toLowerCase(Locale.ROOT), constant);
-        }
-        return ofText(String.join(" or ", names.keySet()), text -> {
-            E constant = names.get(text);
-            if (constant == null) {
-                throw new IllegalArgumentException();
-            }
-            return constant;
-        }, constant -> constant.name().toLowerCase(Locale.ROOT));
+        return oneOf(List.of(type.getEnumConstants()), constant -> constant.name().toLowerCase(Locale.ROOT));
+    }
+
+    private static <T> ValueType<T> oneOf(List<T> values, Function<T, String> name) {
+        Function<String, T> parser = text -> values.stream().filter(value -> name.apply(value).equals(text))
+                .findFirst().orElseThrow(IllegalArgumentException::new);
+        return ofText(values.stream().map(name).collect(Collectors.joining(" or ")), parser, name);
     }
 
     /// A value that may be missing or empty.
@@ -226,86 +221,49 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
     }
 
     public static <T> ValueType<T> ofText(String form, Function<String, T> parser, Function<T, String> writer) {
-        return new ValueType<>(
-                form,
-                (value, _) -> {
-                    if (value instanceof Text(String text, _)) {
-                        return parser.apply(text.strip());
-                    }
-                    throw new IllegalArgumentException();
-                },
-                writer,
-                false);
+        return new ValueType<>(form, (value, _) -> parser.apply(as(Text.class, value).text().strip()), writer, false);
     }
 
     private static List<Map<String, String>> table(YamlValue value) {
-        if (!(value instanceof Items(List<YamlValue> items, _))) {
-            throw new IllegalArgumentException();
-        }
-        List<Map<String, String>> rows = new ArrayList<>();
-        for (YamlValue item : items) {
-            if (!(item instanceof Fields(Map<String, YamlValue.Field> fields, _))) {
-                throw new IllegalArgumentException();
-            }
+        return as(Items.class, value).values().stream().map(item -> {
             Map<String, String> row = new LinkedHashMap<>();
-            fields.forEach((name, field) -> {
-                if (!(field.value() instanceof Text(String text, _))) {
-                    throw new IllegalArgumentException();
-                }
-                row.put(name, text);
-            });
-            rows.add(row);
-        }
-        return rows;
+            as(Fields.class, item).values()
+                    .forEach((name, field) -> row.put(name, as(Text.class, field.value()).text()));
+            return row;
+        }).toList();
+    }
+
+    /// @throws IllegalArgumentException the value is of another kind
+    private static <V extends YamlValue> V as(Class<V> kind, YamlValue value) {
+        return Optional.of(value).filter(kind::isInstance).map(kind::cast).orElseThrow(IllegalArgumentException::new);
     }
 
     /// Reads `64MiB`, `1GB` or `4096`.
     ///
     /// @throws IllegalArgumentException the text is not a size
     public static long bytes(String text) {
-        Matcher size = SIZE.matcher(text);
-        if (!size.matches()) {
-            throw new IllegalArgumentException("not a size: " + shortened(text));
-        }
-        long unit = switch (size.group(2)) {
-            case "kB", "KB" -> 1_000L;
-            case "MB" -> 1_000_000L;
-            case "GB" -> 1_000_000_000L;
-            case "TB" -> 1_000_000_000_000L;
-            case "KiB" -> 1L << 10;
-            case "MiB" -> 1L << 20;
-            case "GiB" -> 1L << 30;
-            case "TiB" -> 1L << 40;
-            default -> 1L;
-        };
-        try {
-            return new BigDecimal(size.group(1)).multiply(BigDecimal.valueOf(unit)).longValueExact();
-        } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("not a whole number of bytes: " + shortened(text), e);
-        }
+        return quantity(text, unit -> BYTES_OF_UNIT.get(unit.isEmpty() ? "B" : unit), "a size", "bytes");
     }
 
     /// Reads `200ms`, `30s`, `5m`, `1h` or `7d`.
     ///
     /// @throws IllegalArgumentException the text is not such a time
     public static Duration duration(String text) {
-        Matcher duration = DURATION.matcher(text);
-        if (!duration.matches()) {
-            throw new IllegalArgumentException("not a time such as 200ms, 30s, 5m, 1h or 7d: " + shortened(text));
+        return Duration.ofMillis(
+                quantity(text, MILLIS_OF_UNIT::get, "a time such as 200ms, 30s, 5m, 1h or 7d", "milliseconds"));
+    }
+
+    /// Reads a number with a unit, and converts it to the smallest unit.
+    private static long quantity(String text, Function<String, @Nullable Long> factors, String form, String smallest) {
+        Matcher parts = QUANTITY.matcher(text);
+        Long factor = parts.matches() ? factors.apply(parts.group(2)) : null;
+        if (factor == null) {
+            throw new IllegalArgumentException("not " + form + ": " + shortened(text));
         }
-        long unitMillis = switch (duration.group(2)) {
-            case "ms" -> 1L;
-            case "s" -> 1_000L;
-            case "m" -> 60_000L;
-            case "h" -> 3_600_000L;
-            default -> 86_400_000L;
-        };
         try {
-            return Duration.ofMillis(new BigDecimal(duration.group(1))
-                    .multiply(BigDecimal.valueOf(unitMillis))
-                    .longValueExact());
+            return new BigDecimal(parts.group(1)).multiply(BigDecimal.valueOf(factor)).longValueExact();
         } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("not a whole number of milliseconds: " + shortened(text), e);
+            throw new IllegalArgumentException("not a whole number of " + smallest + ": " + shortened(text), e);
         }
     }
 

@@ -2,8 +2,6 @@ package io.openwit.base.keys;
 
 /// A YAML document that cannot be read.
 public final class YamlException extends Exception {
-    private static final long serialVersionUID = 1;
-
     private final int line;
 
     /// @param line from 1; 0 if it is unknown

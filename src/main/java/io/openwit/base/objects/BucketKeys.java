@@ -31,8 +31,6 @@ final class BucketKeys implements AwsCredentialsProvider {
 
     /// A service that hands out keys has failed. The message is its name.
     static final class KeyServiceException extends IllegalStateException {
-        private static final long serialVersionUID = 1;
-
         KeyServiceException(String service, RuntimeException cause) {
             super(service, cause);
         }

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /// The store has refused a request because of its keys, its region, its bucket, its rights or its form. The message
 /// is one line that names what to correct.
 public final class ObjectsRefusedException extends IOException {
-    private static final long serialVersionUID = 1;
-
     ObjectsRefusedException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -5,10 +5,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A file that cannot be used because of its mistakes.
-public final class MistakenFileException extends Exception {
-    private static final long serialVersionUID = 1;
-
-    private final transient List<String> mistakes;
+public class MistakenFileException extends Exception {
+    private final List<String> mistakes;
 
     /// @param mistakes one line each, at least one: `FILE:LINE: what is wrong, and what would be right`
     public MistakenFileException(List<String> mistakes) {

@@ -10,7 +10,6 @@ import static io.openwit.wire.bulk.BulkSettings.INGEST_NODES;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.postgres.PostgresSettings;
 import java.util.ArrayList;
@@ -110,14 +109,13 @@ public final class GossipRules {
     /// Whether a node with this configuration can lead the control plane. A standalone node can if it belongs to a
     /// cluster that shares a Postgres.
     public static boolean canLead(Config config) {
-        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
+        Role role = config.get(DEPLOYMENT_ROLE);
         return role == Role.CONTROL || role == Role.STANDALONE && sharesPostgres(config);
     }
 
     /// Whether the node belongs to a cluster, and has a Postgres that other nodes have as well.
     public static boolean sharesPostgres(Config config) {
-        Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        return (role.hasIngest() || role == Role.CONTROL)
+        return config.get(DEPLOYMENT_ROLE).hasMetadata()
                 && listen(config).isPresent()
                 && config.get(PostgresSettings.POSTGRES).isPresent();
     }

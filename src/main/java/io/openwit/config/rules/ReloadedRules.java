@@ -3,7 +3,6 @@ package io.openwit.config.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
@@ -46,12 +45,7 @@ public final class ReloadedRules {
     }
 
     private RuleBook load(List<byte[]> contents, Optional<RuleBook> before) throws MistakenFileException {
-        Config changed;
-        try {
-            changed = started.withContent(contents.getFirst());
-        } catch (ConfigException e) {
-            throw new MistakenFileException(e.mistakes());
-        }
+        Config changed = started.withContent(contents.getFirst());
         Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
         checkComplete(content);
         inForce = content;
