@@ -39,10 +39,10 @@
     <faults.scale>1</faults.scale>
     <!-- How long SoakTest sends while it kills each part in turn. -->
     <soak.seconds>8</soak.seconds>
-    <!-- The tags that `mvn test` leaves to the later stages, and which of these stages are left out. -->
-    <tests.later>slow | wide</tests.later>
-    <tests.skip.slow>false</tests.skip.slow>
+    <!-- The tags that `mvn test` leaves out, and whether `verify` skips the stage of the tag `wide`. -->
+    <tests.later>wide</tests.later>
     <tests.skip.wide>true</tests.skip.wide>
+    <tests.chosen>false</tests.chosen>
     <!-- `narrow` fails a test that needs more than the README names. -->
     <tests.stage>narrow</tests.stage>
     <!-- The build fails if the tests of the stage `narrow` take more minutes of CPU time. Equal runs differ by a fifth. -->
@@ -51,8 +51,8 @@
     <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
     <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
     <openwit.nightly>false</openwit.nightly>
-    <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. -->
-    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</tests.jit>
+    <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. Huge pages save page faults. -->
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+UseTransparentHugePages</tests.jit>
     <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. Profiles that check real times run fewer. -->
     <tests.forks>4</tests.forks>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
@@ -315,21 +315,11 @@
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
-          <!-- The three stages of the tests, by the tags of io.openwit.guards.Effort. -->
+          <!-- The two stages of the tests, by the tags of io.openwit.guards.Effort. Each stage has to warm up its own JVMs. -->
           <execution>
             <id>default-test</id>
             <configuration>
               <excludedGroups>${tests.later} | (${tests.excluded})</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <id>slow</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <skip>${tests.skip.slow}</skip>
-              <groups>slow</groups>
-              <failIfNoTests>true</failIfNoTests>
             </configuration>
           </execution>
           <execution>
@@ -540,6 +530,7 @@
                 <arg>-J-XX:FreqInlineSize=120</arg>
                 <arg>-J-XX:InlineSmallCode=1000</arg>
                 <arg>-J-Xms1g</arg>
+                <arg>-J-XX:+UseTransparentHugePages</arg>
                 <arg>-Xmaxwarns</arg>
                 <arg>10000</arg>
                 <arg>-XDcompilePolicy=simple</arg>
@@ -579,12 +570,6 @@
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
-                  <annotationProcessorPaths combine.children="append">
-                    <path>
-                      <groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId>
-                      <version>${jmh.version}</version>
-                    </path>
-                  </annotationProcessorPaths>
                   <!-- Tests pass nulls on purpose, so they are compiled with Error Prone but without NullAway. -->
                   <compilerArgs combine.children="append">
                     <arg>-Xplugin:ErrorProne ${errorprone.checks} -Xep:NullAway:OFF -Xep:StringConcatToTextBlock:OFF</arg>
@@ -593,7 +578,7 @@
               </execution>
             </executions>
           </plugin>
-          <!-- `mvn formatter:format` lays the code out, and `mvn verify` fails before its slow tests if that would change a file. -->
+          <!-- `mvn formatter:format` lays the code out, and `mvn verify` fails if that would change a file. -->
           <plugin>
             <groupId>net.revelc.code.formatter</groupId><artifactId>formatter-maven-plugin</artifactId>
             <version>2.29.0</version>
@@ -622,7 +607,7 @@
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
       </properties>
     </profile>
-    <!-- `mvn -Pbench -DskipTests verify` measures the tables of docs/performance.md; -Dbench=NAME only one. -->
+    <!-- `mvn clean verify -Pbench -DskipTests` measures the tables of docs/performance.md; -Dbench=NAME only one. -->
     <profile>
       <id>bench</id>
       <properties>
@@ -630,6 +615,23 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId>
+                      <version>${jmh.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
             <executions>
@@ -654,15 +656,22 @@
       <activation><property><name>test</name></property></activation>
       <properties>
         <tests.later>none</tests.later>
-        <tests.skip.slow>true</tests.skip.slow>
+        <tests.chosen>true</tests.chosen>
         <tests.stage>chosen</tests.stage>
+      </properties>
+    </profile>
+    <!-- Leaves out the tests that start nodes or Postgres, or take long. -->
+    <profile>
+      <id>fast</id>
+      <properties>
+        <tests.later>slow | wide</tests.later>
       </properties>
     </profile>
     <!-- Adds the tests with other people's programs, with faults of a real disk, and the most expensive ones. -->
     <profile>
       <id>wide</id>
       <properties>
-        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+        <tests.skip.wide>${tests.chosen}</tests.skip.wide>
       </properties>
     </profile>
     <!-- Every test with all its repetitions. -->
@@ -672,7 +681,7 @@
         <tests.forks>3</tests.forks>
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
         <openwit.nightly>true</openwit.nightly>
-        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+        <tests.skip.wide>${tests.chosen}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>
         <property.tries>3400</property.tries>
         <simulation.seeds>400</simulation.seeds>
@@ -686,7 +695,7 @@
       <properties>
         <tests.forks>3</tests.forks>
         <openwit.nightly>true</openwit.nightly>
-        <tests.skip.wide>${tests.skip.slow}</tests.skip.wide>
+        <tests.skip.wide>${tests.chosen}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>
         <tests.jit>-XX:+TieredCompilation</tests.jit>
         <fuzz.runs>500000</fuzz.runs>

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 /// Which build runs a test, and how much the test repeats itself. `mvn verify` runs a sample, and the profiles
 /// `nightly` and `deep` run everything.
 public final class Effort {
-    /// The JUnit tag of classes that start nodes or Postgres, or take long. `mvn test` leaves them to `mvn verify`.
+    /// The JUnit tag of classes that start nodes or Postgres, or take long. `-Pfast` leaves them out.
     public static final String SLOW = "slow";
 
     /// The JUnit tag of classes that need more than the README names, or take very long. `-Pwide` adds them.

@@ -1,8 +1,10 @@
 package io.openwit.pipeline;
 
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -44,19 +46,28 @@ final class QuickStart {
             Files.createDirectories(DIRECTORY);
             try (FileChannel lock = FileChannel.open(
                     DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-                    var _ = lock.lock()) {
+                    FileLock held = Effort.isNarrow() ? lock.tryLock() : lock.lock()) {
+                if (held == null) {
+                    // Another JVM makes the cache. This stage has few starts, and a slow one is quicker than the wait.
+                    String plain = classPath().stream().map(Path::toString).collect(Collectors.joining(":"));
+                    return new NodeProcess.How(List.of(), List.of(), plain);
+                }
                 how = underLock();
             }
         }
         return how;
     }
 
-    private static NodeProcess.How underLock() throws IOException {
-        List<Path> entries = Arrays.stream(System.getProperty("java.class.path").split(":"))
+    private static List<Path> classPath() {
+        return Arrays.stream(System.getProperty("java.class.path").split(":"))
                 .filter(entry -> !entry.isEmpty())
                 .map(Path::of)
                 .filter(entry -> Files.exists(entry) && !entry.endsWith("test-classes"))
                 .toList();
+    }
+
+    private static NodeProcess.How underLock() throws IOException {
+        List<Path> entries = classPath();
         Path own = DIRECTORY.resolve("classes.jar");
         Path archive = DIRECTORY.resolve("classes.aot");
         Path engine = entries.stream().filter(entry -> entry.getFileName().toString().startsWith("duckdb_jdbc"))
