@@ -60,6 +60,12 @@ public final class Fingerprint {
         b = stateLow;
     }
 
+    /// Writes the state to the `i`th of several fingerprints.
+    public void save(long[] high, long[] low, int i) {
+        high[i] = a;
+        low[i] = b;
+    }
+
     public long stateHigh() {
         return a;
     }

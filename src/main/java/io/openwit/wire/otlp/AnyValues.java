@@ -13,6 +13,7 @@ import io.openwit.wire.otlp.rules.TextHashes;
 import io.openwit.wire.otlp.wire.Decimals;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.ArrayTag;
 import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
 import io.openwit.wire.otlp.wire.Tags.KvlistTag;
@@ -152,7 +153,8 @@ public final class AnyValues {
     private void checkNested(byte nested, long value, int depth) throws MalformedRequestException {
         // The parts of a merged value have been checked one by one.
         if (isNested(nested) && !wire.isMerged(value)) {
-            row.check.nested(nested, value, depth + 1);
+            int tag = nested == 'a' ? ValueTag.ARRAY_VALUE : ValueTag.KVLIST_VALUE;
+            row.check.message(OtlpMessages.ANY_VALUE.inside(tag), value, depth);
         }
     }
 
@@ -188,15 +190,7 @@ public final class AnyValues {
                 case KeyValueTag.VALUE -> {
                     long part = wire.slice(p, end);
                     p = Slice.end(part);
-                    if (value == 0) {
-                        value = part;
-                    } else {
-                        if (!wire.isMerged(value)) {
-                            row.check.anyValue(value, depth);
-                        }
-                        row.check.anyValue(part, depth);
-                        value = wire.merge(value, part);
-                    }
+                    value = row.check.merge(OtlpMessages.ANY_VALUE, value, part, depth - 1);
                 }
                 default -> p = wire.skip(head, end);
             }
@@ -271,24 +265,13 @@ public final class AnyValues {
     private void array(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         fingerprint.add((long) (VALUE_TAG | 'a') << 32, 0);
         text.put((byte) '[');
-        boolean first = true;
-        int end = Slice.end(value);
-        int p = Slice.at(value);
-        while (p < end) {
-            long head = wire.head(p, end);
-            p = Wire.behind(head);
-            if (Wire.tag(head) == ArrayTag.VALUES) {
-                long element = wire.slice(p, end);
-                p = Slice.end(element);
-                if (!first) {
-                    text.put((byte) ',');
-                }
-                first = false;
-                render(element, depth + 1, text, owner);
-                text.truncate(Math.min(text.size(), textEnd));
-            } else {
-                p = wire.skip(head, end);
+        long first = wire.first(ArrayTag.VALUES, value);
+        for (long element = first; element != 0; element = wire.after(element, ArrayTag.VALUES, value)) {
+            if (element != first) {
+                text.put((byte) ',');
             }
+            render(element, depth + 1, text, owner);
+            text.truncate(Math.min(text.size(), textEnd));
         }
         text.put((byte) ']');
         fingerprint.add((long) END_TAG << 32, 0);
@@ -359,19 +342,10 @@ public final class AnyValues {
 
     private void kvlist(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         int first = entryCount;
-        int end = Slice.end(value);
-        int p = Slice.at(value);
-        while (p < end) {
-            long head = wire.head(p, end);
-            p = Wire.behind(head);
-            if (Wire.tag(head) == KvlistTag.VALUES) {
-                long entry = wire.slice(p, end);
-                p = Slice.end(entry);
-                findEntry(entry, depth + 1);
-                push();
-            } else {
-                p = wire.skip(head, end);
-            }
+        int tag = KvlistTag.VALUES;
+        for (long entry = wire.first(tag, value); entry != 0; entry = wire.after(entry, tag, value)) {
+            findEntry(entry, depth + 1);
+            push();
         }
         boolean asPairs = sortEntries(first);
         fingerprint.add((long) (VALUE_TAG | 'k') << 32, entryCount - first);

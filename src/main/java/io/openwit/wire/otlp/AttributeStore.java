@@ -288,8 +288,7 @@ final class AttributeStore {
             long content = contents[at + i];
             fingerprint.resume(highs[i], lows[i]);
             values.add(letter, content, texts);
-            highs[i] = fingerprint.stateHigh();
-            lows[i] = fingerprint.stateLow();
+            fingerprint.save(highs, lows, i);
             if (entry == KeyList.LEFT_OUT) {
                 continue;
             }

@@ -1,11 +1,11 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.PointFields.MetricKind;
 import io.openwit.wire.otlp.answer.MendReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.MetricKind;
+import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.BucketsTag;
 import io.openwit.wire.otlp.wire.Tags.ExponentialTag;
 import io.openwit.wire.otlp.wire.Tags.HistogramTag;
@@ -13,7 +13,6 @@ import io.openwit.wire.otlp.wire.Tags.NumberTag;
 import io.openwit.wire.otlp.wire.Tags.QuantileTag;
 import io.openwit.wire.otlp.wire.Tags.SummaryTag;
 import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
 
 /// Reads the fields of data points. Each kind of metric has its own message type. Not thread-safe.
 ///
@@ -31,9 +30,6 @@ final class DataPointReader {
     private static final int MIN_EXPONENT = -1075;
 
     private static final int MAX_EXPONENT = 1024;
-
-    private static final MessageType EXPONENTIAL_POINT =
-            WireCheck.member(WireCheck.member(PointReader.METRIC, "exponentialHistogram"), "dataPoints");
 
     private final RowState row;
     private final Wire wire;
@@ -59,7 +55,7 @@ final class DataPointReader {
         switch (kind) {
             case GAUGE, SUM -> readNumber(i, from, end);
             case HISTOGRAM -> readHistogram(i, from, end);
-            case EXPONENTIAL -> readExponential(i, from, end);
+            case EXPONENTIAL_HISTOGRAM -> readExponential(i, from, end);
             case SUMMARY -> readSummary(i, from, end);
         }
     }
@@ -72,30 +68,21 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case NumberTag.START_TIME_UNIX_NANO -> {
-                    points.start[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case NumberTag.TIME_UNIX_NANO -> {
-                    points.time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
+                case NumberTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
+                case NumberTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
                 case NumberTag.AS_DOUBLE -> {
                     value = wire.fixed64(at, end);
                     valueKind = PointValues.DOUBLE;
                     at += 8;
                 }
-                case NumberTag.EXEMPLARS -> at = exemplar(at, end);
+                case NumberTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
                 case NumberTag.AS_INT -> {
                     value = wire.fixed64(at, end);
                     valueKind = PointValues.INT;
                     at += 8;
                 }
                 case NumberTag.ATTRIBUTES -> at = attributes.addRun(NumberTag.ATTRIBUTES, at, end);
-                case NumberTag.FLAGS -> {
-                    points.flags[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
+                case NumberTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -111,19 +98,10 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case HistogramTag.START_TIME_UNIX_NANO -> {
-                    points.start[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case HistogramTag.TIME_UNIX_NANO -> {
-                    points.time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case HistogramTag.COUNT -> {
-                    points.count[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case HistogramTag.SUM -> at = sum(i, at, end);
+                case HistogramTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
+                case HistogramTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
+                case HistogramTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case HistogramTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case HistogramTag.BUCKET_COUNTS -> {
                     points.bucketCounts.add(wire.fixed64(at, end));
                     at += 8;
@@ -134,14 +112,11 @@ final class DataPointReader {
                     at += 8;
                 }
                 case HistogramTag.PACKED_EXPLICIT_BOUNDS -> at = points.bounds.addFixed(wire, at, end);
-                case HistogramTag.EXEMPLARS -> at = exemplar(at, end);
+                case HistogramTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
                 case HistogramTag.ATTRIBUTES -> at = attributes.addRun(HistogramTag.ATTRIBUTES, at, end);
-                case HistogramTag.FLAGS -> {
-                    points.flags[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case HistogramTag.MIN -> at = min(i, at, end);
-                case HistogramTag.MAX -> at = max(i, at, end);
+                case HistogramTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
+                case HistogramTag.MIN -> at = optional(at, end, points.min, i, PointFields.MIN);
+                case HistogramTag.MAX -> at = optional(at, end, points.max, i, PointFields.MAX);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -154,9 +129,9 @@ final class DataPointReader {
     }
 
     private void readExponential(int i, int from, int end) throws MalformedRequestException {
-        int scale = 0;
-        long zeroCount = 0;
-        long zeroThreshold = 0;
+        points.scale[i] = 0;
+        points.zeroCount[i] = 0;
+        points.zeroThreshold[i] = 0;
         long positiveBuckets = 0;
         long negativeBuckets = 0;
         int at = from;
@@ -165,54 +140,33 @@ final class DataPointReader {
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
                 case ExponentialTag.ATTRIBUTES -> at = attributes.addRun(ExponentialTag.ATTRIBUTES, at, end);
-                case ExponentialTag.START_TIME_UNIX_NANO -> {
-                    points.start[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case ExponentialTag.TIME_UNIX_NANO -> {
-                    points.time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case ExponentialTag.COUNT -> {
-                    points.count[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case ExponentialTag.SUM -> at = sum(i, at, end);
+                case ExponentialTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
+                case ExponentialTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
+                case ExponentialTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case ExponentialTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case ExponentialTag.SCALE -> {
-                    scale = Wire.zigZag(wire.varint(at, end));
+                    points.scale[i] = Wire.zigZag(wire.varint(at, end));
                     at = wire.next;
                 }
-                case ExponentialTag.ZERO_COUNT -> {
-                    zeroCount = wire.fixed64(at, end);
-                    at += 8;
-                }
+                case ExponentialTag.ZERO_COUNT -> at = wire.fixed64(at, end, points.zeroCount, i);
                 case ExponentialTag.POSITIVE -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
-                    positiveBuckets = row.mergeMember(EXPONENTIAL_POINT, "positive", positiveBuckets, part);
+                    positiveBuckets = row.check.merge(OtlpMessages.BUCKETS, positiveBuckets, part, 0);
                 }
                 case ExponentialTag.NEGATIVE -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
-                    negativeBuckets = row.mergeMember(EXPONENTIAL_POINT, "negative", negativeBuckets, part);
+                    negativeBuckets = row.check.merge(OtlpMessages.BUCKETS, negativeBuckets, part, 0);
                 }
-                case ExponentialTag.FLAGS -> {
-                    points.flags[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case ExponentialTag.EXEMPLARS -> at = exemplar(at, end);
-                case ExponentialTag.MIN -> at = min(i, at, end);
-                case ExponentialTag.MAX -> at = max(i, at, end);
-                case ExponentialTag.ZERO_THRESHOLD -> {
-                    zeroThreshold = wire.fixed64(at, end);
-                    at += 8;
-                }
+                case ExponentialTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
+                case ExponentialTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
+                case ExponentialTag.MIN -> at = optional(at, end, points.min, i, PointFields.MIN);
+                case ExponentialTag.MAX -> at = optional(at, end, points.max, i, PointFields.MAX);
+                case ExponentialTag.ZERO_THRESHOLD -> at = wire.fixed64(at, end, points.zeroThreshold, i);
                 default -> at = wire.skip(head, end);
             }
         }
-        points.scale[i] = scale;
-        points.zeroCount[i] = zeroCount;
-        points.zeroThreshold[i] = zeroThreshold;
         points.positiveOffset[i] = readBuckets(positiveBuckets, points.positive);
         points.negativeOffset[i] = readBuckets(negativeBuckets, points.negative);
         points.has[i] |= (positiveBuckets == 0 ? 0 : PointFields.POSITIVE)
@@ -285,29 +239,17 @@ final class DataPointReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case SummaryTag.START_TIME_UNIX_NANO -> {
-                    points.start[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case SummaryTag.TIME_UNIX_NANO -> {
-                    points.time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case SummaryTag.COUNT -> {
-                    points.count[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case SummaryTag.SUM -> at = sum(i, at, end);
+                case SummaryTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
+                case SummaryTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
+                case SummaryTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case SummaryTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case SummaryTag.QUANTILE_VALUES -> {
                     long quantile = wire.slice(at, end);
                     at = Slice.end(quantile);
                     readQuantile(Slice.at(quantile), at);
                 }
                 case SummaryTag.ATTRIBUTES -> at = attributes.addRun(SummaryTag.ATTRIBUTES, at, end);
-                case SummaryTag.FLAGS -> {
-                    points.flags[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
+                case SummaryTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -338,27 +280,9 @@ final class DataPointReader {
         points.quantileValues.add(value);
     }
 
-    private int sum(int i, int at, int end) throws MalformedRequestException {
-        points.sum[i] = wire.fixed64(at, end);
-        points.has[i] |= PointFields.SUM;
-        return at + 8;
-    }
-
-    private int min(int i, int at, int end) throws MalformedRequestException {
-        points.min[i] = wire.fixed64(at, end);
-        points.has[i] |= PointFields.MIN;
-        return at + 8;
-    }
-
-    private int max(int i, int at, int end) throws MalformedRequestException {
-        points.max[i] = wire.fixed64(at, end);
-        points.has[i] |= PointFields.MAX;
-        return at + 8;
-    }
-
-    private int exemplar(int at, int end) throws MalformedRequestException {
-        long exemplar = wire.slice(at, end);
-        exemplars.read(exemplar);
-        return Slice.end(exemplar);
+    /// Reads a field whose presence is noted by a bit of [PointFields#has].
+    private int optional(int at, int end, long[] to, int i, int bit) throws MalformedRequestException {
+        points.has[i] |= bit;
+        return wire.fixed64(at, end, to, i);
     }
 }

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.DictColumn;
 import io.openwit.wire.columnar.EnvelopeColumns;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.IntColumn;
+import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.MendReason;
@@ -49,84 +51,51 @@ final class Envelope {
     private final RowState row;
     private final Wire wire;
     private final Fingerprint fingerprint;
-    private final AttributeLists resourceAttributes;
-    private final AttributeLists scopeAttributes;
+    private final Level resource;
+    private final Level scope;
+
     private final Bytes entities = new Bytes(256);
-
-    /// Bytes of the strings and attributes of the resource and of the scope. Columns store them with the first row.
-    private int resourceBytes;
-
-    private int scopeBytes;
-
-    /// Longest value that is stored of the resource and of the scope.
-    private int longestOfResource;
-
-    private int longestOfScope;
-
-    private boolean hasResource;
-    private int resourceDropped;
-    private long resourceUrl;
-    private int resourceMends;
     private long resourceHash;
-    private long resourceHigh;
-    private long resourceLow;
-
-    private boolean hasScope;
     private long name;
     private long version;
-    private int scopeDropped;
-    private long scopeUrl;
-    private int scopeMends;
-    private long scopeHigh;
-    private long scopeLow;
-
     private int entries;
 
     Envelope(RowState row) {
         this.row = row;
         wire = row.wire;
         fingerprint = row.fingerprint;
-        resourceAttributes = new AttributeLists(row, row.limits.resourceAttributes());
-        scopeAttributes = new AttributeLists(row, row.limits.scopeAttributes());
+        resource = new Level(row.limits.resourceAttributes(), RESOURCE_SHARE);
+        scope = new Level(row.limits.scopeAttributes(), SCOPE_SHARE);
     }
 
     /// Reads the resource of a ResourceLogs, ResourceSpans or ResourceMetrics.
     ///
-    /// @param resource the Resource message, or 0 if there is none
-    void readResource(Signal signal, long resource, long url) throws MalformedRequestException {
-        row.beginRow();
-        hasResource = resource != 0;
-        resourceBytes = Slice.length(resource) + Slice.length(url);
-        resourceUrl = url;
-        resourceDropped = 0;
-        resourceAttributes.clear();
+    /// @param message the Resource message, or 0 if there is none
+    void readResource(Signal signal, long message, long url) throws MalformedRequestException {
+        resource.begin(message, url);
         entities.truncate(0);
-        int end = Slice.end(resource);
-        int p = Slice.at(resource);
+        int end = Slice.end(message);
+        int p = Slice.at(message);
         while (p < end) {
             long head = wire.head(p, end);
             p = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case ResourceTag.ATTRIBUTES -> p = resourceAttributes.addRun(ResourceTag.ATTRIBUTES, p, end);
+                case ResourceTag.ATTRIBUTES -> p = resource.attributes.addRun(ResourceTag.ATTRIBUTES, p, end);
                 case ResourceTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    resourceDropped = (int) wire.varint(p, end);
+                    resource.dropped = (int) wire.varint(p, end);
                     p = wire.next;
                 }
                 case ResourceTag.ENTITY_REFS -> {
                     long entity = wire.slice(p, end);
                     p = Slice.end(entity);
                     entities.put((byte) (entities.size() == 0 ? '[' : ','));
-                    readEntity(Slice.at(entity), p);
+                    readEntity(entity);
                     entities.truncate(Math.min(entities.size(), MAX_ENTITIES_BYTES + 1));
                 }
                 default -> p = wire.skip(head, end);
             }
         }
-        resourceAttributes.end();
-        longestOfResource = longestValue(resourceAttributes, resourceBytes, row.limits.maxRowBytes() / RESOURCE_SHARE);
-        int before = row.maxValueBytes(longestOfResource);
-        resourceAttributes.read();
-        row.maxValueBytes(before);
+        resource.readAttributes();
         boolean tooLong = entities.size() > MAX_ENTITIES_BYTES;
         if (tooLong) {
             entities.truncate(0);
@@ -135,104 +104,61 @@ final class Envelope {
             entities.put((byte) ']');
         }
         fingerprint.reset();
-        fingerprint.add(signal.code(), (long) RESOURCE_TAG << 32 | (hasResource ? 1 : 0));
-        resourceAttributes.addTo(0, fingerprint);
-        fingerprint.add(resourceDropped, 0);
+        fingerprint.add(signal.code(), (long) RESOURCE_TAG << 32 | (resource.isPresent ? 1 : 0));
+        resource.attributes.addTo(0, fingerprint);
+        fingerprint.add(resource.dropped, 0);
         if (tooLong) {
             // They are not stored with the row, but they still distinguish it from other rows.
-            row.add(ENTITIES_TAG, resource);
+            row.add(ENTITIES_TAG, message);
         } else {
             fingerprint.add(ENTITIES_TAG, entities.array(), 0, entities.size());
         }
         row.add(RESOURCE_URL_TAG, url);
         resourceHash = fingerprint.high();
-        resourceHigh = fingerprint.stateHigh();
-        resourceLow = fingerprint.stateLow();
-        resourceMends = row.mends() | resourceAttributes.mends(0);
-    }
-
-    /// Limits the values of a resource or scope to a length that leaves room for the rows in a message.
-    private int longestValue(AttributeLists attributes, int bytes, int maxBytes) {
-        if (bytes <= maxBytes) {
-            return row.limits.maxValueBytes();
-        }
-        row.lengths.clear();
-        attributes.addLengths(row.lengths);
-        return Math.min(row.lengths.longest(maxBytes), row.limits.maxValueBytes());
+        resource.end();
     }
 
     /// Upper limit of the bytes that the resource and the scope take of a row's room in a message.
     int storedBytes() {
-        int most = row.limits.maxRowBytes();
-        return Math.min(resourceBytes, most / RESOURCE_SHARE) + Math.min(scopeBytes, most / SCOPE_SHARE);
+        return Math.min(resource.bytes, resource.maxBytes) + Math.min(scope.bytes, scope.maxBytes);
     }
 
     /// Writes an EntityRef as OTLP's JSON, without its empty members.
-    private void readEntity(int from, int end) throws MalformedRequestException {
+    private void readEntity(long entity) throws MalformedRequestException {
         entities.put((byte) '{');
-        boolean first = true;
-        first = entityText(EntityRefTag.SCHEMA_URL, "\"schemaUrl\":", from, end, first);
-        first = entityText(EntityRefTag.TYPE, "\"type\":", from, end, first);
-        first = entityKeys(EntityRefTag.ID_KEYS, "\"idKeys\":[", from, end, first);
-        entityKeys(EntityRefTag.DESCRIPTION_KEYS, "\"descriptionKeys\":[", from, end, first);
+        entityText(EntityRefTag.SCHEMA_URL, "\"schemaUrl\":", entity);
+        entityText(EntityRefTag.TYPE, "\"type\":", entity);
+        entityKeys(EntityRefTag.ID_KEYS, "\"idKeys\":[", entity);
+        entityKeys(EntityRefTag.DESCRIPTION_KEYS, "\"descriptionKeys\":[", entity);
         entities.put((byte) '}');
     }
 
-    private boolean entityText(int member, String name, int from, int end, boolean first)
-            throws MalformedRequestException {
-        long text = 0;
-        int p = from;
-        while (p < end) {
-            long head = wire.head(p, end);
-            p = Wire.behind(head);
-            if (Wire.tag(head) == member) {
-                text = wire.slice(p, end);
-                p = Slice.end(text);
-            } else {
-                p = wire.skip(head, end);
-            }
+    private void entityText(int tag, String member, long entity) throws MalformedRequestException {
+        long last = 0;
+        for (long text = wire.first(tag, entity); text != 0; text = wire.after(text, tag, entity)) {
+            last = text;
         }
-        if (Slice.length(text) == 0) {
-            return first;
+        if (Slice.length(last) != 0) {
+            entityString(member, last);
         }
-        entityName(name, first);
-        row.values.quoted(text, MAX_ENTITIES_BYTES, entities);
-        return false;
     }
 
-    private boolean entityKeys(int member, String name, int from, int end, boolean first)
-            throws MalformedRequestException {
-        boolean none = true;
-        int p = from;
-        while (p < end) {
-            long head = wire.head(p, end);
-            p = Wire.behind(head);
-            if (Wire.tag(head) == member) {
-                long key = wire.slice(p, end);
-                p = Slice.end(key);
-                if (none) {
-                    entityName(name, first);
-                } else {
-                    entities.put((byte) ',');
-                }
-                none = false;
-                row.values.quoted(key, MAX_ENTITIES_BYTES, entities);
-            } else {
-                p = wire.skip(head, end);
-            }
+    private void entityKeys(int tag, String member, long entity) throws MalformedRequestException {
+        long first = wire.first(tag, entity);
+        for (long key = first; key != 0; key = wire.after(key, tag, entity)) {
+            entityString(key == first ? member : "", key);
         }
-        if (!none) {
+        if (first != 0) {
             entities.put((byte) ']');
         }
-        return first && none;
     }
 
-    private void entityName(String name, boolean first) {
-        byte[] ascii = name.getBytes(US_ASCII);
-        if (!first) {
+    private void entityString(String prefix, long text) {
+        if (entities.array[entities.size - 1] != '{') {
             entities.put((byte) ',');
         }
-        entities.put(ascii, 0, ascii.length);
+        entities.put(prefix.getBytes(US_ASCII), 0, prefix.length());
+        row.values.quoted(text, MAX_ENTITIES_BYTES, entities);
     }
 
     /// Hash of the resource's content, without the tenant.
@@ -242,18 +168,13 @@ final class Envelope {
 
     /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics for the rows of a tenant.
     ///
-    /// @param scope the InstrumentationScope message, or 0 if there is none
-    void readScope(Columns columns, long scope, long url) throws MalformedRequestException {
-        row.beginRow();
-        hasScope = scope != 0;
-        scopeBytes = Slice.length(scope) + Slice.length(url);
-        scopeUrl = url;
-        scopeDropped = 0;
+    /// @param message the InstrumentationScope message, or 0 if there is none
+    void readScope(Columns columns, long message, long url) throws MalformedRequestException {
+        scope.begin(message, url);
         name = 0;
         version = 0;
-        scopeAttributes.clear();
-        int end = Slice.end(scope);
-        int p = Slice.at(scope);
+        int end = Slice.end(message);
+        int p = Slice.at(message);
         while (p < end) {
             long head = wire.head(p, end);
             p = Wire.behind(head);
@@ -266,55 +187,47 @@ final class Envelope {
                     version = wire.slice(p, end);
                     p = Slice.end(version);
                 }
-                case ScopeTag.ATTRIBUTES -> p = scopeAttributes.addRun(ScopeTag.ATTRIBUTES, p, end);
+                case ScopeTag.ATTRIBUTES -> p = scope.attributes.addRun(ScopeTag.ATTRIBUTES, p, end);
                 case ScopeTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    scopeDropped = (int) wire.varint(p, end);
+                    scope.dropped = (int) wire.varint(p, end);
                     p = wire.next;
                 }
                 default -> p = wire.skip(head, end);
             }
         }
-        scopeAttributes.end();
-        longestOfScope = longestValue(scopeAttributes, scopeBytes, row.limits.maxRowBytes() / SCOPE_SHARE);
-        int before = row.maxValueBytes(longestOfScope);
-        scopeAttributes.read();
-        row.maxValueBytes(before);
-        fingerprint.resume(resourceHigh, resourceLow);
+        scope.readAttributes();
+        fingerprint.resume(resource.high, resource.low);
         byte[] tenant = columns.tenantBytes();
         fingerprint.add(TENANT_TAG, tenant, 0, tenant.length - Bytes.SLACK);
-        fingerprint.add((long) SCOPE_TAG << 32 | (hasScope ? 1 : 0), scopeDropped);
+        fingerprint.add((long) SCOPE_TAG << 32 | (scope.isPresent ? 1 : 0), scope.dropped);
         row.add(NAME_TAG, name);
         row.add(VERSION_TAG, version);
-        scopeAttributes.addTo(0, fingerprint);
+        scope.attributes.addTo(0, fingerprint);
         row.add(SCOPE_URL_TAG, url);
-        scopeHigh = fingerprint.stateHigh();
-        scopeLow = fingerprint.stateLow();
-        scopeMends = row.mends() | scopeAttributes.mends(0);
-        entries = resourceAttributes.stored(0) + scopeAttributes.stored(0);
+        scope.end();
+        entries = resource.attributes.stored(0) + scope.attributes.stored(0);
     }
 
     /// With [#low], the fingerprint state from which the rows of this scope continue.
     long high() {
-        return scopeHigh;
+        return scope.high;
     }
 
     long low() {
-        return scopeLow;
+        return scope.low;
     }
 
     /// Stores the resource of the next row, which is the first row with this resource in these columns.
     void storeResource(Columns columns) {
         EnvelopeColumns out = columns.envelope();
         long mendedBefore = columns.mendedTexts();
-        int before = row.maxValueBytes(longestOfResource);
-        resourceAttributes.storeService(out.serviceName, SERVICE_NAME);
-        resourceAttributes.store(out.resource, out.resourceTypes);
+        int before = row.maxValueBytes(resource.longest);
+        resource.attributes.storeService(out.serviceName, SERVICE_NAME);
         row.maxValueBytes(before);
-        dropped(out.resourceDropped, hasResource, resourceDropped, resourceAttributes);
-        row.append(out.resourceSchemaUrl, resourceUrl);
+        resource.store(out.resource, out.resourceTypes, out.resourceDropped, out.resourceSchemaUrl);
         out.resourceEntityRefs.appendOrNull(entities.array(), 0, entities.size());
         if (columns.mendedTexts() != mendedBefore) {
-            resourceMends |= MendReason.UTF8.bit();
+            resource.mends |= MendReason.UTF8.bit();
         }
     }
 
@@ -324,33 +237,29 @@ final class Envelope {
         long mendedBefore = columns.mendedTexts();
         row.append(out.scopeName, name);
         row.append(out.scopeVersion, version);
-        int before = row.maxValueBytes(longestOfScope);
-        scopeAttributes.store(out.scope, out.scopeTypes);
-        row.maxValueBytes(before);
-        dropped(out.scopeDropped, hasScope, scopeDropped, scopeAttributes);
-        row.append(out.scopeSchemaUrl, scopeUrl);
+        scope.store(out.scope, out.scopeTypes, out.scopeDropped, out.scopeSchemaUrl);
         if (columns.mendedTexts() != mendedBefore) {
-            scopeMends |= MendReason.UTF8.bit();
+            scope.mends |= MendReason.UTF8.bit();
         }
     }
 
     int resourceBytes() {
-        return resourceBytes;
+        return resource.bytes;
     }
 
     int scopeBytes() {
-        return scopeBytes;
+        return scope.bytes;
     }
 
     /// Whether the resource or the scope exceeds a limit, and the limits say that its rows are rejected.
     boolean isRejected() {
-        return !row.limits.truncate() && ((resourceMends | scopeMends) & MendReason.TRUNCATED.bit()) != 0;
+        return !row.limits.truncate() && (mends() & MendReason.TRUNCATED.bit()) != 0;
     }
 
     /// What was mended in the resource and the scope, one bit for each [MendReason]. It counts for each row. Complete
     /// only after both have been stored.
     int mends() {
-        return resourceMends | scopeMends;
+        return resource.mends | scope.mends;
     }
 
     /// Number of attributes of the resource and the scope, which are stored with each row.
@@ -358,12 +267,71 @@ final class Envelope {
         return entries;
     }
 
-    /// Stores the number of dropped attributes, or null if the request has no such message.
-    private static void dropped(IntColumn column, boolean there, int received, AttributeLists attributes) {
-        if (there) {
-            column.append(received + attributes.dropped(0));
-        } else {
-            column.appendNull();
+    /// What a resource and a scope have in common.
+    private final class Level {
+        final AttributeLists attributes;
+        final int maxBytes;
+
+        boolean isPresent;
+        long url;
+        int dropped;
+        int mends;
+
+        /// Bytes of the strings and attributes. Columns store them with the first row.
+        int bytes;
+
+        /// Longest value that is stored.
+        int longest;
+
+        /// The state of the fingerprint after this level.
+        long high;
+        long low;
+
+        Level(int maxAttributes, int share) {
+            attributes = new AttributeLists(row, maxAttributes);
+            maxBytes = row.limits.maxRowBytes() / share;
+        }
+
+        void begin(long message, long schemaUrl) {
+            row.beginRow();
+            isPresent = message != 0;
+            bytes = Slice.length(message) + Slice.length(schemaUrl);
+            url = schemaUrl;
+            dropped = 0;
+            attributes.clear();
+        }
+
+        /// Limits the values to a length that leaves room for the rows in a message, and reads them.
+        void readAttributes() throws MalformedRequestException {
+            attributes.end();
+            longest = row.limits.maxValueBytes();
+            if (bytes > maxBytes) {
+                row.lengths.clear();
+                attributes.addLengths(row.lengths);
+                longest = Math.min(row.lengths.longest(maxBytes), longest);
+            }
+            int before = row.maxValueBytes(longest);
+            attributes.read();
+            row.maxValueBytes(before);
+        }
+
+        void end() {
+            high = fingerprint.stateHigh();
+            low = fingerprint.stateLow();
+            mends = row.mends() | attributes.mends(0);
+        }
+
+        /// The number of dropped attributes is null if the request has no such message.
+        void store(MapColumn map, DictColumn types, IntColumn droppedCounts, DictColumn urls) {
+            int before = row.maxValueBytes(longest);
+            attributes.store(map, types);
+            row.maxValueBytes(before);
+            if (isPresent) {
+                droppedCounts.append(dropped + attributes.dropped(0));
+            } else {
+                droppedCounts.appendNull();
+            }
+            row.append(urls, url);
         }
     }
 }

@@ -32,7 +32,8 @@ final class Exemplars extends InnerRows {
         span = Arrays.copyOf(span, capacity);
     }
 
-    void read(long exemplar) throws MalformedRequestException {
+    @Override
+    int read(long exemplar) throws MalformedRequestException {
         int i = begin();
         time[i] = 0;
         value.set(i, PointValues.NONE, 0);
@@ -44,22 +45,13 @@ final class Exemplars extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case ExemplarTag.TIME_UNIX_NANO -> {
-                    time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
+                case ExemplarTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
                 case ExemplarTag.AS_DOUBLE -> {
                     value.set(i, PointValues.DOUBLE, wire.fixed64(at, end));
                     at += 8;
                 }
-                case ExemplarTag.SPAN_ID -> {
-                    span[i] = wire.slice(at, end);
-                    at = Slice.end(span[i]);
-                }
-                case ExemplarTag.TRACE_ID -> {
-                    trace[i] = wire.slice(at, end);
-                    at = Slice.end(trace[i]);
-                }
+                case ExemplarTag.SPAN_ID -> at = wire.slice(at, end, span, i);
+                case ExemplarTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
                 case ExemplarTag.AS_INT -> {
                     value.set(i, PointValues.INT, wire.fixed64(at, end));
                     at += 8;
@@ -72,6 +64,7 @@ final class Exemplars extends InnerRows {
         attributes.end();
         row.checkInnerTime(time[i]);
         row.mendIds(trace[i], span[i]);
+        return end;
     }
 
     void store(PointColumns.Exemplars out) {
@@ -82,8 +75,7 @@ final class Exemplars extends InnerRows {
             value.addTo(fingerprint, i);
             row.add(TRACE_TAG, trace[i]);
             row.add(SPAN_TAG, span[i]);
-            high[i] = fingerprint.stateHigh();
-            low[i] = fingerprint.stateLow();
+            fingerprint.save(high, low, i);
             time[i] = RowState.innerTime(time[i]);
         }
         attributes.store(out.attributes, out.types, high, low);
@@ -96,15 +88,5 @@ final class Exemplars extends InnerRows {
             out.spanId.append(bytes, span, from, row.ids(span, from, some, 8), some);
         }
         out.structs.append(count);
-    }
-
-    /// Whether a string of one of these exemplars was mended. Call it after all of them have been stored.
-    boolean isMended(int from, int end) {
-        for (int i = from; i < end; i++) {
-            if (attributes.isMended(i)) {
-                return true;
-            }
-        }
-        return false;
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.Wire;
 import java.util.Arrays;
 
@@ -17,6 +18,9 @@ abstract class InnerRows {
 
     long[] low = new long[16];
 
+    /// For each row of the block: the end of its inner rows.
+    final int[] ends = new int[OpenRows.ROWS];
+
     /// @param maxAttributes most attributes that are stored of an inner row
     InnerRows(RowState row, int maxAttributes) {
         this.row = row;
@@ -32,22 +36,38 @@ abstract class InnerRows {
         return attributes.count();
     }
 
-    final void clear() {
-        attributes.clear();
+    /// Gives the `owner`th row of the block the inner rows that were read after those of the row before it.
+    final void endRow(int owner) {
+        ends[owner] = count();
     }
 
-    /// What was mended in the attributes of one row's inner rows, one bit for each [io.openwit.wire.otlp.answer.MendReason].
-    final int mends(int from, int end) {
+    /// The index of the first inner row of a row.
+    final int first(int owner) {
+        return owner == 0 ? 0 : ends[owner - 1];
+    }
+
+    /// What was mended in the attributes of one row's inner rows, one bit for each `MendReason`.
+    final int mends(int owner) {
         int mends = 0;
-        for (int i = from; i < end; i++) {
+        for (int i = first(owner); i < ends[owner]; i++) {
             mends |= attributes.mends(i);
         }
         return mends;
     }
 
-    /// Removes the inner rows from `to` on.
-    final void truncate(int to) {
-        attributes.truncate(to);
+    /// Whether a string of one row's inner rows was mended. Call it after all of them have been stored.
+    final boolean isMended(int owner) {
+        for (int i = first(owner); i < ends[owner]; i++) {
+            if (row.isMended(text(i)) || attributes.isMended(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// The string that an inner row has besides its attributes; 0 if it has none.
+    long text(int i) {
+        return 0;
     }
 
     /// Begins an inner row.
@@ -63,18 +83,26 @@ abstract class InnerRows {
         return i;
     }
 
+    /// Reads an inner row.
+    ///
+    /// @return the position after it
+    abstract int read(long message) throws MalformedRequestException;
+
     /// Enlarges the arrays of the subclass.
     abstract void grow(int capacity);
 
-    /// Adds the inner rows of one row to an open fingerprint. A row without inner rows adds nothing. Call it after all
+    /// Adds the inner rows to the fingerprints of their rows. A row without inner rows adds nothing. Call it after all
     /// of them have been stored.
-    final void addTo(Fingerprint to, int tag, int from, int end) {
-        if (from == end) {
-            return;
-        }
-        to.add((long) tag << 32, end - from);
-        for (int i = from; i < end; i++) {
-            to.add(high[i], low[i]);
+    final void addTo(OpenRows rows, int count, int tag) {
+        for (int owner = 0; owner < count && count() > 0; owner++) {
+            if (first(owner) < ends[owner]) {
+                fingerprint.resume(rows.high[owner], rows.low[owner]);
+                fingerprint.add((long) tag << 32, ends[owner] - first(owner));
+                for (int i = first(owner); i < ends[owner]; i++) {
+                    fingerprint.add(high[i], low[i]);
+                }
+                fingerprint.save(rows.high, rows.low, owner);
+            }
         }
     }
 }

@@ -1,9 +1,7 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
@@ -11,18 +9,17 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.MendReason;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
 import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Reads log records into rows. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `LogRecord`.
-final class LogReader implements RowReader {
+final class LogReader extends RowReader {
     private static final int TEXT_TAG = 1;
     private static final int ID_TAG = 2;
     private static final int EVENT_TAG = 3;
@@ -33,21 +30,10 @@ final class LogReader implements RowReader {
     /// Source of one-letter texts for the column of body types.
     private static final byte[] LETTERS = "abcdefghijklmnopqrstuvwxyz________".getBytes(StandardCharsets.US_ASCII);
 
-    private static final MessageType SCOPE = WireCheck.ofScope(Signal.LOGS);
-
-    private final RowState row;
-    private final Wire wire;
-    private final Fingerprint fingerprint;
-    private final OpenRows rows;
-    private final AttributeLists attributes;
-
     /// The fields of the block's rows.
     private final long[] time = new long[OpenRows.ROWS];
 
     private final long[] observed = new long[OpenRows.ROWS];
-
-    /// Whether a row of the block may have a time out of range, which must be cleared before it is stored.
-    private boolean hasTimeOutOfRange;
 
     /// The time for records without one; 0 if there is none.
     private long recordNanos;
@@ -84,11 +70,7 @@ final class LogReader implements RowReader {
     private final long[] two = new long[OpenRows.ROWS];
 
     LogReader(RowState row, OpenRows rows) {
-        this.row = row;
-        this.rows = rows;
-        wire = row.wire;
-        fingerprint = row.fingerprint;
-        attributes = new AttributeLists(row, row.limits.rowAttributes(), true);
+        super(row, rows, row.limits.rowAttributes());
     }
 
     void recordTime(long nanos) {
@@ -96,23 +78,22 @@ final class LogReader implements RowReader {
     }
 
     @Override
-    public void clear(int rows) {
-        attributes.clear();
-        clear(0, rows);
+    void clear(int count) {
+        super.clear(count);
+        clear(0, count);
         texts.truncate(0);
         textsFrom = 0;
         allPlain = true;
-        hasTimeOutOfRange = false;
     }
 
     @Override
-    public void read(int from, int end) throws MalformedRequestException {
+    void read(int from, int end) throws MalformedRequestException {
         int i = rows.begin(end - from);
         textsFrom = texts.size();
         walk(i, from, end);
         attributes.end();
         if (rows.isTooLarge(end - from)) {
-            cut(i);
+            cut(i, body[i], severityText, event);
         }
         readBody(i);
         long itsTime = timeOf(i);
@@ -133,12 +114,7 @@ final class LogReader implements RowReader {
     }
 
     @Override
-    public AttributeLists attributes() {
-        return attributes;
-    }
-
-    @Override
-    public void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
+    void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
         walk(to, from, end);
         attributes.end();
         readBody(to);
@@ -154,18 +130,6 @@ final class LogReader implements RowReader {
                 && (observed[i] == 0 || observed[i] == RowState.YEAR_ONE);
     }
 
-    /// Shortens a record that is too large for a message.
-    private void cut(int i) {
-        row.lengths.clear();
-        attributes.addLengths(row.lengths);
-        row.lengths.add(body[i]);
-        row.lengths.add(severityText[i]);
-        row.lengths.add(event[i]);
-        rows.cutLongest();
-        severityText[i] = row.shortened(severityText[i]);
-        event[i] = row.shortened(event[i]);
-    }
-
     /// Notes the position of each field of a record.
     private void walk(int i, int from, int end) throws MalformedRequestException {
         int at = walkUsual(i, from, end);
@@ -173,48 +137,20 @@ final class LogReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case LogTag.TIME_UNIX_NANO -> {
-                    time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case LogTag.SEVERITY_NUMBER -> {
-                    severity[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case LogTag.SEVERITY_TEXT -> {
-                    at = wire.pass(at, end);
-                    severityText[i] = wire.content(at);
-                }
+                case LogTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
+                case LogTag.SEVERITY_NUMBER -> at = wire.varint(at, end, severity, i);
+                case LogTag.SEVERITY_TEXT -> at = wire.slice(at, end, severityText, i);
                 case LogTag.BODY -> {
                     at = wire.pass(at, end);
-                    long part = wire.content(at);
-                    body[i] = body[i] == 0 ? part : mergeBody(body[i], part);
+                    body[i] = row.check.merge(OtlpMessages.ANY_VALUE, body[i], wire.content(at), 0);
                 }
                 case LogTag.ATTRIBUTES -> at = attributes.addRun(LogTag.ATTRIBUTES, at, end);
-                case LogTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    dropped[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case LogTag.FLAGS -> {
-                    flags[i] = wire.fixed32(at, end);
-                    at += 4;
-                }
-                case LogTag.TRACE_ID -> {
-                    at = wire.pass(at, end);
-                    trace[i] = wire.content(at);
-                }
-                case LogTag.SPAN_ID -> {
-                    at = wire.pass(at, end);
-                    span[i] = wire.content(at);
-                }
-                case LogTag.OBSERVED_TIME_UNIX_NANO -> {
-                    observed[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case LogTag.EVENT_NAME -> {
-                    at = wire.pass(at, end);
-                    event[i] = wire.content(at);
-                }
+                case LogTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
+                case LogTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
+                case LogTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
+                case LogTag.SPAN_ID -> at = wire.slice(at, end, span, i);
+                case LogTag.OBSERVED_TIME_UNIX_NANO -> at = wire.fixed64(at, end, observed, i);
+                case LogTag.EVENT_NAME -> at = wire.slice(at, end, event, i);
                 default -> at = wire.skip(head, end);
             }
         }
@@ -272,13 +208,13 @@ final class LogReader implements RowReader {
     }
 
     @Override
-    public void check(int i, long message) throws MalformedRequestException {
-        row.check.memberOf(SCOPE, "logRecords", message);
+    void check(int i, long message) throws MalformedRequestException {
+        row.check.message(OtlpMessages.LOG_RECORD, message, 0);
     }
 
     @Override
-    public void truncate(int count) {
-        attributes.truncate(count);
+    void truncate(int count) {
+        super.truncate(count);
         texts.truncate(textsFrom);
         clear(count, OpenRows.ROWS);
     }
@@ -298,29 +234,8 @@ final class LogReader implements RowReader {
     }
 
     @Override
-    public long innerBytes() {
-        return (long) texts.size() + attributes.textBytes();
-    }
-
-    @Override
-    public int longestList() {
-        return attributes.longest();
-    }
-
-    @Override
-    public void finish(int count) throws MalformedRequestException {
-        attributes.read();
-        for (int i = 0; i < count; i++) {
-            rows.mend(i, attributes.mends(i));
-        }
-    }
-
-    private long mergeBody(long first, long second) throws MalformedRequestException {
-        if (!wire.isMerged(first)) {
-            row.check.anyValue(first, 1);
-        }
-        row.check.anyValue(second, 1);
-        return wire.merge(first, second);
+    long innerBytes() {
+        return super.innerBytes() + texts.size();
     }
 
     private void readBody(int i) throws MalformedRequestException {
@@ -357,7 +272,7 @@ final class LogReader implements RowReader {
     }
 
     @Override
-    public void store(Columns to, int count) {
+    void store(Columns to, int count) {
         LogColumns out = (LogColumns) to;
         byte[] bytes = wire.bytes();
         long mendedBefore = out.mendedTexts();
@@ -375,12 +290,8 @@ final class LogReader implements RowReader {
         for (int i = 0; i < count && recordNanos != 0; i++) {
             time[i] = timeOf(i);
         }
-        if (hasTimeOutOfRange) {
-            row.clearOutOfRange(time, count);
-            row.clearOutOfRange(observed, count);
-        }
-        row.times.see(time, count);
-        row.times.see(observed, count);
+        keepTimes(time, count);
+        keepTimes(observed, count);
         out.time.appendTimes(time, 0, count);
         for (int i = 0; i < count; i++) {
             observed[i] = observed[i] == 0 ? row.arrivalNanos : observed[i];
@@ -449,8 +360,7 @@ final class LogReader implements RowReader {
                     out.bodyType.append(LETTERS, kind - 'a', 1);
                 }
             }
-            rows.high[i] = fingerprint.stateHigh();
-            rows.low[i] = fingerprint.stateLow();
+            fingerprint.save(rows.high, rows.low, i);
         }
     }
 

@@ -32,12 +32,6 @@ public final class Numbers {
         this.arrayLimits = arrayLimits;
     }
 
-    void clear() {
-        size = 0;
-        first = 0;
-        present = 0;
-    }
-
     /// Removes the rows from `to` on.
     void truncate(int to) {
         first = to == 0 ? 0 : ends[to - 1];

@@ -10,6 +10,7 @@ import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the rows of one request and stores them in columns. The reader reads and checks rows one by one and keeps
@@ -383,7 +384,7 @@ final class OpenRows {
         if (judged == count || !row.judge.canReject()) {
             return;
         }
-        reader().attributes().read();
+        reader().attributes.read();
         long rejected = row.judge.takeRejected();
         if (rejected != 0) {
             remove(rejected, count);
@@ -420,7 +421,7 @@ final class OpenRows {
         }
         row.judge.pause(true);
         try {
-            reader().attributes().read();
+            reader().attributes.read();
         } finally {
             row.judge.pause(false);
         }
@@ -466,30 +467,18 @@ final class OpenRows {
     }
 
     private Columns columns() {
-        if (columns == null) {
-            throw new IllegalStateException("no row has been begun");
-        }
-        return columns;
+        return Objects.requireNonNull(columns, "no row has been begun");
     }
 
     private RowReader reader() {
-        if (reader == null) {
-            throw new IllegalStateException("no request is being read");
-        }
-        return reader;
+        return Objects.requireNonNull(reader, "no request is being read");
     }
 
     private PartTarget target() {
-        if (target == null) {
-            throw new IllegalStateException("no request is being read");
-        }
-        return target;
+        return Objects.requireNonNull(target, "no request is being read");
     }
 
     private ReadResult result() {
-        if (result == null) {
-            throw new IllegalStateException("no request is being read");
-        }
-        return result;
+        return Objects.requireNonNull(result, "no request is being read");
     }
 }

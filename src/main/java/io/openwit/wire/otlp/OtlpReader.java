@@ -12,10 +12,11 @@ import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.SeenKeys;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.OtlpMessages;
+import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
 import io.openwit.wire.otlp.wire.Tags.EntryTag;
 import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
 
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
@@ -190,7 +191,11 @@ public final class OtlpReader {
         wire.open(body, end, length);
         rows.open(reader, target, result, offset, length);
         try {
-            request(signal, reader, offset, end);
+            long request = Slice.of(offset, length);
+            int tag = RequestTag.RESOURCE_ENTRIES;
+            for (long entry = wire.first(tag, request); entry != 0; entry = wire.after(entry, tag, request)) {
+                resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
+            }
             rows.store();
         } finally {
             rows.close();
@@ -198,41 +203,18 @@ public final class OtlpReader {
         }
     }
 
-    private void request(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
-        int at = from;
-        while (at < end) {
-            long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (Wire.tag(head) == RequestTag.RESOURCE_ENTRIES) {
-                long entry = wire.slice(at, end);
-                at = Slice.end(entry);
-                resourceEntry(signal, reader, Slice.at(entry), at);
-            } else {
-                at = wire.skip(head, end);
-            }
-        }
-    }
-
     private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
         wire.prefetch(from);
-        findEnvelope(signal, true, from, end);
+        findEnvelope(OtlpMessages.RESOURCE, from, end);
         rows.resource(signal, envelope, url, end - from);
-        int at = firstRow;
-        while (at < end) {
-            long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (Wire.tag(head) == ROW) {
-                long entry = wire.slice(at, end);
-                at = Slice.end(entry);
-                scopeEntry(signal, reader, Slice.at(entry), at);
-            } else {
-                at = wire.skip(head, end);
-            }
+        long scopes = Slice.of(firstRow, end - firstRow);
+        for (long entry = wire.first(ROW, scopes); entry != 0; entry = wire.after(entry, ROW, scopes)) {
+            scopeEntry(reader, Slice.at(entry), Slice.end(entry));
         }
     }
 
-    private void scopeEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
-        findEnvelope(signal, false, from, end);
+    private void scopeEntry(RowReader reader, int from, int end) throws MalformedRequestException {
+        findEnvelope(OtlpMessages.SCOPE, from, end);
         long scope = envelope;
         long unseenFields = laterFields;
         int first = firstRow;
@@ -258,7 +240,7 @@ public final class OtlpReader {
         }
         if (!rows.scopeRead()) {
             // Without a row, the scope is not read, but it must be well formed all the same.
-            row.check.scope(signal, scope);
+            row.check.message(OtlpMessages.SCOPE, scope, 0);
         }
     }
 
@@ -268,7 +250,7 @@ public final class OtlpReader {
     ///
     /// In a long scope the first pass jumps to [LastRows]. The caller compares [#laterFields] with the fields that it
     /// sees when it reads the rows.
-    private void findEnvelope(Signal signal, boolean resource, int from, int end) throws MalformedRequestException {
+    private void findEnvelope(MessageType type, int from, int end) throws MalformedRequestException {
         envelope = 0;
         url = 0;
         firstRow = end;
@@ -283,17 +265,14 @@ public final class OtlpReader {
                     laterFields += firstRow == end ? 0 : field;
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
-                    envelope = row.mergeMember(
-                            resource ? WireCheck.ofResource(signal) : WireCheck.ofScope(signal),
-                            resource ? "resource" : "scope",
-                            envelope,
-                            part);
+                    envelope = row.check.merge(type, envelope, part, 0);
                 }
                 case ROW -> {
                     at = wire.pass(at, end);
                     if (firstRow == end) {
                         firstRow = field;
-                        int next = resource || !mayJump ? at : LastRows.find(wire.bytes(), at, at - field, end);
+                        boolean jumps = mayJump && type == OtlpMessages.SCOPE;
+                        int next = jumps ? LastRows.find(wire.bytes(), at, at - field, end) : at;
                         hasJumped |= next != at;
                         at = next;
                     }

@@ -6,6 +6,8 @@ import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.wire.MetricKind;
+import java.util.Arrays;
 
 /// The fields of a block's metric points. [PointReader] fills them, and they are stored together. Not thread-safe.
 final class PointFields {
@@ -21,6 +23,11 @@ final class PointFields {
 
     /// Names of the metric kinds, followed by bytes that may be read over the end.
     private static final byte[] NAMES = "gauge sum histogram exponential_histogram summary        ".getBytes(US_ASCII);
+
+    /// For each kind: the [Slice] of its name in [#NAMES].
+    private static final long[] NAME_SLICES = Arrays.stream(MetricKind.values())
+            .mapToLong(kind -> Slice.of(new String(NAMES, US_ASCII).indexOf(kind.label), kind.label.length()))
+            .toArray();
 
     /// Fields of the point's metric.
     final MetricKind[] kind = new MetricKind[ROWS];
@@ -70,15 +77,6 @@ final class PointFields {
         long numbers = (long) bucketCounts.total() + bounds.total() + positive.total() + negative.total()
                 + quantiles.total() + quantileValues.total();
         return numbers * Long.BYTES;
-    }
-
-    void clear() {
-        bucketCounts.clear();
-        bounds.clear();
-        positive.clear();
-        negative.clear();
-        quantiles.clear();
-        quantileValues.clear();
     }
 
     /// Gives a point the metric of another one.
@@ -135,7 +133,7 @@ final class PointFields {
                 bucketCounts.addTo(fingerprint, i, false);
                 bounds.addTo(fingerprint, i, true);
             }
-            case EXPONENTIAL -> {
+            case EXPONENTIAL_HISTOGRAM -> {
                 addSums(fingerprint, i);
                 fingerprint.add(scale[i], zeroCount[i]);
                 fingerprint.add(Fingerprint.canonical(zeroThreshold[i]), 0);
@@ -166,9 +164,9 @@ final class PointFields {
         for (int i = 0; i < rows; i++) {
             long bit = 1L << i;
             MetricKind pointKind = kind[i];
-            typeNames[i] = pointKind.name;
+            typeNames[i] = NAME_SLICES[pointKind.ordinal()];
             counted |= pointKind == MetricKind.GAUGE || pointKind == MetricKind.SUM ? 0 : bit;
-            exponential |= pointKind == MetricKind.EXPONENTIAL ? bit : 0;
+            exponential |= pointKind == MetricKind.EXPONENTIAL_HISTOGRAM ? bit : 0;
             temporal |= pointKind.isTemporal() ? bit : 0;
             sums |= pointKind == MetricKind.SUM ? bit : 0;
             monotonics |= monotonic[i] ? bit : 0;
@@ -210,25 +208,5 @@ final class PointFields {
             found |= ((has[i] & what) == 0 ? 0L : 1L) << i;
         }
         return found;
-    }
-
-    /// The kinds of metrics, with the position and the length of their names in [#NAMES].
-    enum MetricKind {
-        GAUGE(0, 5),
-        SUM(6, 3),
-        HISTOGRAM(10, 9),
-        EXPONENTIAL(20, 21),
-        SUMMARY(42, 7);
-
-        private final long name;
-
-        MetricKind(int at, int length) {
-            name = Slice.of(at, length);
-        }
-
-        /// Whether points of this kind have an aggregation temporality.
-        boolean isTemporal() {
-            return this == SUM || this == HISTOGRAM || this == EXPONENTIAL;
-        }
     }
 }

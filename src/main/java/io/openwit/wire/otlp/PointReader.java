@@ -1,24 +1,21 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.PointFields.MetricKind;
 import io.openwit.wire.otlp.answer.MendReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.MetricKind;
+import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.DataTag;
 import io.openwit.wire.otlp.wire.Tags.MetricTag;
 import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
 
 /// Reads metrics into rows, one row for each data point. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
-final class PointReader implements RowReader {
+final class PointReader extends RowReader {
     private static final int NAME_TAG = 1;
     private static final int UNIT_TAG = 2;
     private static final int DESCRIPTION_TAG = 3;
@@ -27,26 +24,14 @@ final class PointReader implements RowReader {
     /// The value CUMULATIVE of AggregationTemporality.
     private static final int CUMULATIVE = 2;
 
-    static final MessageType METRIC = WireCheck.member(WireCheck.ofScope(Signal.METRICS), "metrics");
-
-    private final RowState row;
-    private final Wire wire;
-    private final Fingerprint fingerprint;
-    private final OpenRows rows;
-
     /// The fields of the block's points.
-    private final PointFields points;
+    private final PointFields points = new PointFields(row.arrayLimits);
 
     /// The metadata of the current metric: one list. A block contains points of several metrics only if none of them
     /// has metadata.
-    private final AttributeLists metadata;
-    private final AttributeLists attributes;
-    private final Exemplars exemplars;
-    private final DataPointReader fields;
-    private final int[] exemplarsEnd = new int[OpenRows.ROWS];
-
-    /// Whether a point of the block may have a start time out of range, which must be cleared before it is stored.
-    private boolean hasStartOutOfRange;
+    private final AttributeLists metadata = new AttributeLists(row, row.limits.scopeAttributes());
+    private final Exemplars exemplars = inner(new Exemplars(row));
+    private final DataPointReader fields = new DataPointReader(row, points, attributes, exemplars);
 
     /// Fields of the current metric.
     private MetricKind kind = MetricKind.GAUGE;
@@ -54,7 +39,9 @@ final class PointReader implements RowReader {
     private long name;
     private long unit;
     private long description;
-    private final Positions metadataEntries;
+
+    /// The fields of the metric from its first entry of metadata on; 0 if it has none.
+    private long metadataFields;
 
     /// Whether the name, the unit or the description of the metric is too long and is stored shortened.
     private boolean isCut;
@@ -73,29 +60,18 @@ final class PointReader implements RowReader {
     private long metricLow;
 
     PointReader(RowState row, OpenRows rows) {
-        this.row = row;
-        this.rows = rows;
-        wire = row.wire;
-        fingerprint = row.fingerprint;
-        metadata = new AttributeLists(row, row.limits.scopeAttributes());
-        points = new PointFields(row.arrayLimits);
-        metadataEntries = new Positions(row.arrayLimits);
-        attributes = new AttributeLists(row, row.limits.pointAttributes(), true);
-        exemplars = new Exemplars(row);
-        fields = new DataPointReader(row, points, attributes, exemplars);
+        super(row, rows, row.limits.pointAttributes());
     }
 
     @Override
-    public void clear(int rows) {
-        points.clear();
-        attributes.clear();
-        exemplars.clear();
-        hasStartOutOfRange = false;
+    void clear(int count) {
+        super.clear(count);
+        points.truncate(0);
     }
 
     @Override
-    public void read(int from, int end) throws MalformedRequestException {
-        metadataEntries.clear();
+    void read(int from, int end) throws MalformedRequestException {
+        metadataFields = 0;
         name = 0;
         unit = 0;
         description = 0;
@@ -125,7 +101,7 @@ final class PointReader implements RowReader {
                         MetricTag.SUMMARY -> {
                     if (tagOfData != 0) {
                         // A later kind replaces this part, but the part must be well formed all the same.
-                        row.check.memberOf(METRIC, member(tagOfData), data);
+                        row.check.message(OtlpMessages.METRIC.inside(tagOfData), data, 0);
                     }
                     data = wire.slice(at, end);
                     at = Slice.end(data);
@@ -133,83 +109,43 @@ final class PointReader implements RowReader {
                     tagOfData = tag;
                 }
                 case MetricTag.METADATA -> {
-                    long entry = wire.slice(at, end);
-                    at = Slice.end(entry);
-                    metadataEntries.add(entry);
+                    at = wire.pass(at, end);
+                    metadataFields = metadataFields == 0 ? Slice.of(field, end - field) : metadataFields;
                 }
                 default -> at = wire.skip(head, end);
             }
         }
         metricRead = false;
-        if (tagOfData != 0) {
-            kind = kind(tagOfData);
-            if (hasMetadata || metadataEntries.count() > 0) {
+        MetricKind found = MetricKind.ofTag(tagOfData);
+        if (found != null) {
+            kind = found;
+            if (hasMetadata || metadataFields != 0) {
                 rows.share(0, 0);
             }
-            hasMetadata = metadataEntries.count() > 0;
-            readData(tagOfData, dataFrom, Slice.end(data));
+            hasMetadata = metadataFields != 0;
+            readData(Slice.of(dataFrom, Slice.end(data) - dataFrom));
         }
         if (!metricRead) {
             // Without a point, the metric leaves no row, but it must be well formed all the same.
-            row.check.memberOf(WireCheck.ofScope(Signal.METRICS), "metrics", Slice.of(from, end - from));
+            row.check.message(OtlpMessages.METRIC, Slice.of(from, end - from), 0);
         }
-    }
-
-    /// The kind of metric of a tag in Metric's oneof `data`.
-    private static MetricKind kind(int tag) {
-        return switch (tag) {
-            case MetricTag.GAUGE -> MetricKind.GAUGE;
-            case MetricTag.SUM -> MetricKind.SUM;
-            case MetricTag.HISTOGRAM -> MetricKind.HISTOGRAM;
-            case MetricTag.EXPONENTIAL_HISTOGRAM -> MetricKind.EXPONENTIAL;
-            case MetricTag.SUMMARY -> MetricKind.SUMMARY;
-            default -> throw new IllegalStateException("no kind of metric has the tag " + tag);
-        };
-    }
-
-    private static String member(int tag) {
-        return member(kind(tag));
-    }
-
-    /// The name of a kind in Metric's oneof `data`.
-    private static String member(MetricKind kind) {
-        return switch (kind) {
-            case GAUGE -> "gauge";
-            case SUM -> "sum";
-            case HISTOGRAM -> "histogram";
-            case EXPONENTIAL -> "exponentialHistogram";
-            case SUMMARY -> "summary";
-        };
     }
 
     /// Reads the Gauge, Sum or other data of a metric. If it is split, its parts are read where they are, so a split
     /// costs no memory.
     ///
-    /// @param from where the field of the first part begins
-    /// @param end where the last part ends
-    private void readData(int tag, int from, int end) throws MalformedRequestException {
+    /// @param parts the fields of the metric from the first part to the last one
+    private void readData(long parts) throws MalformedRequestException {
         temporality = 0;
         monotonic = false;
+        long first = wire.first(kind.tag, parts);
         // Clients write the temporality after the points, but the points need it.
-        for (int at = from; at < end && kind.isTemporal();) {
-            long part = nextPart(tag, at, end);
-            at = Slice.end(part);
-            readTemporality(Slice.at(part), at);
+        for (long part = first; part != 0 && kind.isTemporal(); part = wire.after(part, kind.tag, parts)) {
+            readTemporality(Slice.at(part), Slice.end(part));
         }
-        for (int at = from; at < end;) {
-            long part = nextPart(tag, at, end);
-            at = Slice.end(part);
-            readPoints(Slice.at(part), at);
+        for (long part = first; part != 0; part = wire.after(part, kind.tag, parts)) {
+            readPoints(part);
         }
-    }
-
-    /// The content of the next field with this tag. There must be one.
-    private long nextPart(int tag, int from, int end) throws MalformedRequestException {
-        long head = wire.head(from, end);
-        while (Wire.tag(head) != tag) {
-            head = wire.head(wire.skip(head, end), end);
-        }
-        return wire.slice(Wire.behind(head), end);
     }
 
     private void readTemporality(int from, int end) throws MalformedRequestException {
@@ -230,18 +166,10 @@ final class PointReader implements RowReader {
         }
     }
 
-    private void readPoints(int from, int end) throws MalformedRequestException {
-        int at = from;
-        while (at < end) {
-            long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (Wire.tag(head) == DataTag.DATA_POINTS) {
-                long point = wire.slice(at, end);
-                at = Slice.end(point);
-                readPoint(Slice.at(point), at);
-            } else {
-                at = wire.skip(head, end);
-            }
+    private void readPoints(long data) throws MalformedRequestException {
+        int tag = DataTag.DATA_POINTS;
+        for (long point = wire.first(tag, data); point != 0; point = wire.after(point, tag, data)) {
+            readPoint(Slice.at(point), Slice.end(point));
         }
     }
 
@@ -260,35 +188,22 @@ final class PointReader implements RowReader {
         fields.read(kind, i, from, end);
         attributes.end();
         if (rows.isTooLarge(end - from)) {
-            cut();
+            cut(i, 0);
         }
         judge(i);
         points.end(i);
-        exemplarsEnd[i] = exemplars.count();
+        exemplars.endRow(i);
         rows.end(hasIdentity(), points.time[i], metricHigh, metricLow, from, end);
     }
 
     @Override
-    public AttributeLists attributes() {
-        return attributes;
-    }
-
-    @Override
-    public void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
+    void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
         points.moveMetric(i, to);
         points.begin(to);
         fields.read(points.kind[to], to, from, end);
         attributes.end();
         points.end(to);
-        exemplarsEnd[to] = exemplars.count();
-    }
-
-    /// Shortens a point that is too large for a message.
-    private void cut() {
-        row.lengths.clear();
-        attributes.addLengths(row.lengths);
-        exemplars.attributes.addLengths(row.lengths);
-        rows.cutLongest();
+        exemplars.endRow(to);
     }
 
     /// Whether the metric's name, the attributes and the time identify a point. They do not identify a delta: two
@@ -301,9 +216,10 @@ final class PointReader implements RowReader {
     private void addMetric() throws MalformedRequestException {
         metadata.clear();
         int metadataBytes = 0;
-        for (int i = 0; i < metadataEntries.count(); i++) {
-            metadata.add(metadataEntries.slice(i));
-            metadataBytes += Slice.length(metadataEntries.slice(i));
+        int tag = MetricTag.METADATA;
+        for (long entry = wire.first(tag, metadataFields); entry != 0; entry = wire.after(entry, tag, metadataFields)) {
+            metadata.add(entry);
+            metadataBytes += Slice.length(entry);
         }
         metadata.end();
         metadata.read();
@@ -336,7 +252,7 @@ final class PointReader implements RowReader {
         }
         long time = points.time[i];
         if (row.isOutOfRange(points.start[i]) || row.isOutOfRange(time)) {
-            hasStartOutOfRange = true;
+            hasTimeOutOfRange = true;
             // The start does not say when the point was measured.
             row.judgeOutOfRange(!row.isOutOfRange(time));
         }
@@ -349,71 +265,48 @@ final class PointReader implements RowReader {
     }
 
     @Override
-    public void finish(int count) throws MalformedRequestException {
-        attributes.read();
-        exemplars.attributes.read();
+    void finish(int count) throws MalformedRequestException {
+        super.finish(count);
         for (int i = 0; i < count; i++) {
-            rows.mend(
-                    i,
-                    metadata.mends(0)
-                            | attributes.mends(i)
-                            | exemplars.mends(i == 0 ? 0 : exemplarsEnd[i - 1], exemplarsEnd[i]));
+            rows.mend(i, metadata.mends(0));
         }
     }
 
     @Override
-    public void check(int i, long message) throws MalformedRequestException {
-        row.check.memberOf(WireCheck.member(METRIC, member(points.kind[i])), "dataPoints", message);
+    void check(int i, long message) throws MalformedRequestException {
+        row.check.message(OtlpMessages.METRIC.inside(points.kind[i].tag).inside(DataTag.DATA_POINTS), message, 0);
     }
 
     @Override
-    public void truncate(int count) {
+    void truncate(int count) {
         points.truncate(count);
-        attributes.truncate(count);
-        exemplars.truncate(count == 0 ? 0 : exemplarsEnd[count - 1]);
+        super.truncate(count);
     }
 
     @Override
-    public long innerBytes() {
-        return (long) InnerRows.BYTES * exemplars.count()
-                + points.listBytes()
-                + attributes.textBytes()
-                + exemplars.attributes.textBytes();
+    long innerBytes() {
+        return super.innerBytes() + points.listBytes();
     }
 
     @Override
-    public int longestList() {
-        return Math.max(attributes.longest(), exemplars.attributes.longest());
-    }
-
-    @Override
-    public void store(Columns to, int count) {
+    void store(Columns to, int count) {
         PointColumns out = (PointColumns) to;
         long mendedBefore = out.mendedTexts();
         for (int i = 0; i < count; i++) {
             fingerprint.resume(rows.high[i], rows.low[i]);
             points.addTo(fingerprint, i);
-            rows.high[i] = fingerprint.stateHigh();
-            rows.low[i] = fingerprint.stateLow();
+            fingerprint.save(rows.high, rows.low, i);
         }
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
         exemplars.store(out.exemplars);
-        int exemplar = 0;
+        exemplars.addTo(rows, count, EXEMPLARS_TAG);
         long withExemplars = 0;
         for (int i = 0; i < count; i++) {
-            fingerprint.resume(rows.high[i], rows.low[i]);
-            exemplars.addTo(fingerprint, EXEMPLARS_TAG, exemplar, exemplarsEnd[i]);
-            exemplar = exemplarsEnd[i];
-            rows.high[i] = fingerprint.stateHigh();
-            rows.low[i] = fingerprint.stateLow();
             withExemplars |= (points.kind[i] == MetricKind.SUMMARY ? 0L : 1L) << i;
         }
-        out.exemplars.list.append(exemplarsEnd, withExemplars, count);
-        if (hasStartOutOfRange) {
-            row.clearOutOfRange(points.start, count);
-        }
-        row.times.see(points.start, count);
-        row.times.see(points.time, count);
+        out.exemplars.list.append(exemplars.ends, withExemplars, count);
+        keepTimes(points.start, count);
+        keepTimes(points.time, count);
         points.store(out, wire.bytes(), count);
         if (out.mendedTexts() != mendedBefore) {
             noteMended(count);
@@ -450,9 +343,7 @@ final class PointReader implements RowReader {
                         || row.isMended(points.unit[i])
                         || row.isMended(points.description[i]);
             }
-            if (metricMended
-                    || attributes.isMended(i)
-                    || exemplars.isMended(i == 0 ? 0 : exemplarsEnd[i - 1], exemplarsEnd[i])) {
+            if (metricMended || attributes.isMended(i) || exemplars.isMended(i)) {
                 rows.mend(i, MendReason.UTF8.bit());
             }
         }

@@ -89,15 +89,8 @@ final class RedactedValues {
             throws MalformedRequestException {
         out.putTag(tag);
         int start = out.openShort();
-        int end = Slice.end(content);
-        int at = Slice.at(content);
-        while (at < end) {
-            long head = wire.head(at, end);
-            at = wire.skip(head, end);
-            if (Wire.tag(head) != ArrayTag.VALUES) {
-                continue;
-            }
-            long element = wire.slice(Wire.behind(head), end);
+        long first = wire.first(ArrayTag.VALUES, content);
+        for (long element = first; element != 0; element = wire.after(element, ArrayTag.VALUES, content)) {
             if (tag == ValueTag.ARRAY_VALUE) {
                 values.open(element, depth);
                 value(ArrayTag.VALUES, owner, depth, out);

@@ -9,16 +9,15 @@ import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.MetricKind;
 import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
 import io.openwit.wire.otlp.wire.Tags.DataTag;
 import io.openwit.wire.otlp.wire.Tags.EntryTag;
-import io.openwit.wire.otlp.wire.Tags.MetricTag;
 import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
-import java.util.Objects;
 
 /// Copies the rejected rows of a request into a new request, with the resources, scopes and metrics around them.
 /// Reused; not thread-safe.
@@ -160,7 +159,7 @@ public final class RejectedRows {
         try {
             out.putTag(tag);
             int start = out.openMessage();
-            copy(inside(type, tag), level + 1, Slice.at(content), Slice.end(content));
+            copy(type.inside(tag), level + 1, Slice.at(content), Slice.end(content));
             out.closeMessage(start);
         } catch (LargeRequestException e) {
             if (level == DATA_LEVEL) {
@@ -194,21 +193,13 @@ public final class RejectedRows {
         }
     }
 
-    private static MessageType inside(MessageType type, int tag) {
-        return Objects.requireNonNull(Objects.requireNonNull(type.field(tag >>> 3)).message());
-    }
-
     /// Whether a field contains rows, directly or in its submessages.
     private static boolean leadsToRows(int level, int tag) {
         return switch (level) {
             case 0 -> tag == RequestTag.RESOURCE_ENTRIES;
             case POINT_LEVEL -> tag == DataTag.DATA_POINTS;
             case 1, ROW_LEVEL -> tag == EntryTag.CONTENT;
-            default -> tag == MetricTag.GAUGE
-                    || tag == MetricTag.SUM
-                    || tag == MetricTag.HISTOGRAM
-                    || tag == MetricTag.EXPONENTIAL_HISTOGRAM
-                    || tag == MetricTag.SUMMARY;
+            default -> MetricKind.ofTag(tag) != null;
         };
     }
 

@@ -17,8 +17,6 @@ import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.rules.ReaderRules;
 import io.openwit.wire.otlp.rules.RedactedJson;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
 import io.openwit.wire.otlp.wire.Wire;
 import io.openwit.wire.otlp.wire.WireCheck;
 import org.jspecify.annotations.Nullable;
@@ -209,14 +207,6 @@ final class RowState {
         }
     }
 
-    /// Sets the times of a block that are out of range to 0. Called when the fingerprints are complete, because they
-    /// contain the times as received: a resent row must match although its distance from the arrival has changed.
-    void clearOutOfRange(long[] times, int count) {
-        for (int i = 0; i < count; i++) {
-            times[i] = inRange(times[i]);
-        }
-    }
-
     /// Checks a time within a row. It may have any distance from the arrival, but it must fit in a column. Otherwise it
     /// is stored as [#innerTime].
     void checkInnerTime(long nanos) {
@@ -251,8 +241,7 @@ final class RowState {
                 fingerprint.resume(high[i], low[i]);
                 add(tag, traces[i]);
                 add(tag, spans[i]);
-                high[i] = fingerprint.stateHigh();
-                low[i] = fingerprint.stateLow();
+                fingerprint.save(high, low, i);
             }
         }
     }
@@ -364,21 +353,6 @@ final class RowState {
     /// Shortens a string to the limit.
     long cut(long text) {
         return Slice.length(text) <= maxValueBytes ? text : Slice.of(Slice.at(text), kept((byte) 's', text));
-    }
-
-    /// Merges two parts of a row's submessage. Each part must be well formed on its own.
-    ///
-    /// @param owner type of the message that contains the submessage
-    /// @param first 0 if there is no first part yet
-    long mergeMember(MessageType owner, String member, long first, long second) throws MalformedRequestException {
-        if (first == 0) {
-            return second;
-        }
-        if (!wire.isMerged(first)) {
-            check.memberOf(owner, member, first);
-        }
-        check.memberOf(owner, member, second);
-        return wire.merge(first, second);
     }
 
     /// The largest length, up to `length`, at which a string can be cut without splitting a character.

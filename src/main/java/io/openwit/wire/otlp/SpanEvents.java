@@ -29,7 +29,8 @@ final class SpanEvents extends InnerRows {
         dropped = Arrays.copyOf(dropped, capacity);
     }
 
-    void read(long event) throws MalformedRequestException {
+    @Override
+    int read(long event) throws MalformedRequestException {
         int i = begin();
         time[i] = 0;
         name[i] = 0;
@@ -40,24 +41,16 @@ final class SpanEvents extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case EventTag.TIME_UNIX_NANO -> {
-                    time[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case EventTag.NAME -> {
-                    name[i] = wire.slice(at, end);
-                    at = Slice.end(name[i]);
-                }
+                case EventTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
+                case EventTag.NAME -> at = wire.slice(at, end, name, i);
                 case EventTag.ATTRIBUTES -> at = attributes.addRun(EventTag.ATTRIBUTES, at, end);
-                case EventTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    dropped[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
+                case EventTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
                 default -> at = wire.skip(head, end);
             }
         }
         attributes.end();
         row.checkInnerTime(time[i]);
+        return end;
     }
 
     void store(SpanColumns.Events out) {
@@ -66,8 +59,7 @@ final class SpanEvents extends InnerRows {
             fingerprint.reset();
             fingerprint.add(time[i], dropped[i]);
             row.add(NAME_TAG, name[i]);
-            high[i] = fingerprint.stateHigh();
-            low[i] = fingerprint.stateLow();
+            fingerprint.save(high, low, i);
             dropped[i] += attributes.dropped(i);
             time[i] = RowState.innerTime(time[i]);
         }
@@ -81,13 +73,8 @@ final class SpanEvents extends InnerRows {
         out.structs.append(count);
     }
 
-    /// Whether a string of one of these events was mended. Call it after all of them have been stored.
-    boolean isMended(int from, int end) {
-        for (int i = from; i < end; i++) {
-            if (row.isMended(name[i]) || attributes.isMended(i)) {
-                return true;
-            }
-        }
-        return false;
+    @Override
+    long text(int i) {
+        return name[i];
     }
 }

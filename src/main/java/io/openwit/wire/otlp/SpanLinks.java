@@ -35,7 +35,8 @@ final class SpanLinks extends InnerRows {
         dropped = Arrays.copyOf(dropped, capacity);
     }
 
-    void read(long link) throws MalformedRequestException {
+    @Override
+    int read(long link) throws MalformedRequestException {
         int i = begin();
         trace[i] = 0;
         span[i] = 0;
@@ -48,32 +49,18 @@ final class SpanLinks extends InnerRows {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case LinkTag.TRACE_ID -> {
-                    trace[i] = wire.slice(at, end);
-                    at = Slice.end(trace[i]);
-                }
-                case LinkTag.SPAN_ID -> {
-                    span[i] = wire.slice(at, end);
-                    at = Slice.end(span[i]);
-                }
-                case LinkTag.TRACE_STATE -> {
-                    state[i] = wire.slice(at, end);
-                    at = Slice.end(state[i]);
-                }
+                case LinkTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
+                case LinkTag.SPAN_ID -> at = wire.slice(at, end, span, i);
+                case LinkTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
                 case LinkTag.ATTRIBUTES -> at = attributes.addRun(LinkTag.ATTRIBUTES, at, end);
-                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    dropped[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case LinkTag.FLAGS -> {
-                    flags[i] = wire.fixed32(at, end);
-                    at += 4;
-                }
+                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
+                case LinkTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
                 default -> at = wire.skip(head, end);
             }
         }
         attributes.end();
         row.mendIds(trace[i], span[i]);
+        return end;
     }
 
     void store(SpanColumns.Links out) {
@@ -84,8 +71,7 @@ final class SpanLinks extends InnerRows {
             row.add(TRACE_TAG, trace[i]);
             row.add(SPAN_TAG, span[i]);
             row.add(STATE_TAG, state[i]);
-            high[i] = fingerprint.stateHigh();
-            low[i] = fingerprint.stateLow();
+            fingerprint.save(high, low, i);
             dropped[i] += attributes.dropped(i);
         }
         attributes.store(out.attributes, out.types, high, low);
@@ -101,13 +87,8 @@ final class SpanLinks extends InnerRows {
         out.structs.append(count);
     }
 
-    /// Whether a string of one of these links was mended. Call it after all of them have been stored.
-    boolean isMended(int from, int end) {
-        for (int i = from; i < end; i++) {
-            if (row.isMended(state[i]) || attributes.isMended(i)) {
-                return true;
-            }
-        }
-        return false;
+    @Override
+    long text(int i) {
+        return state[i];
     }
 }

@@ -1,9 +1,7 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
@@ -13,16 +11,15 @@ import io.openwit.wire.otlp.answer.MendReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.SpanTag;
 import io.openwit.wire.otlp.wire.Tags.StatusTag;
 import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
 
 /// Reads spans into rows. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `Span`.
-final class SpanReader implements RowReader {
+final class SpanReader extends RowReader {
     private static final int PARENT_TAG = 1;
     private static final int NAME_TAG = 2;
     private static final int STATE_TAG = 3;
@@ -30,16 +27,8 @@ final class SpanReader implements RowReader {
     private static final int EVENTS_TAG = 5;
     private static final int LINKS_TAG = 6;
 
-    private static final MessageType SCOPE = WireCheck.ofScope(Signal.TRACES);
-    private static final MessageType SPAN = WireCheck.member(SCOPE, "spans");
-
-    private final RowState row;
-    private final Wire wire;
-    private final Fingerprint fingerprint;
-    private final OpenRows rows;
-    private final AttributeLists attributes;
-    private final SpanEvents events;
-    private final SpanLinks links;
+    private final SpanEvents events = inner(new SpanEvents(row));
+    private final SpanLinks links = inner(new SpanLinks(row));
 
     /// The fields of the block's rows.
     private final long[] trace = new long[OpenRows.ROWS];
@@ -53,9 +42,6 @@ final class SpanReader implements RowReader {
     private final long[] start = new long[OpenRows.ROWS];
     private final long[] finish = new long[OpenRows.ROWS];
 
-    /// Whether a row of the block may have a time out of range, which must be cleared before it is stored.
-    private boolean hasTimeOutOfRange;
-
     private final int[] droppedAttributes = new int[OpenRows.ROWS];
     private final int[] droppedEvents = new int[OpenRows.ROWS];
     private final int[] droppedLinks = new int[OpenRows.ROWS];
@@ -65,83 +51,42 @@ final class SpanReader implements RowReader {
     /// The Status message of the open row; 0 if there is none.
     private long status;
 
-    /// The rows that have a status, one bit for each.
+    /// The rows that have a status, one bit for each. The bits after the last row are undefined.
     private long statuses;
-
-    /// For each row: the end of its events and of its links.
-    private final int[] eventsEnd = new int[OpenRows.ROWS];
-
-    private final int[] linksEnd = new int[OpenRows.ROWS];
 
     /// The dictionary keys of the names, and those of texts that need none.
     private final TextKeys names = new TextKeys(OpenRows.ROWS);
     private final TextKeys otherTexts = new TextKeys(OpenRows.ROWS);
 
     SpanReader(RowState row, OpenRows rows) {
-        this.row = row;
-        this.rows = rows;
-        wire = row.wire;
-        fingerprint = row.fingerprint;
-        attributes = new AttributeLists(row, row.limits.rowAttributes(), true);
-        events = new SpanEvents(row);
-        links = new SpanLinks(row);
+        super(row, rows, row.limits.rowAttributes());
     }
 
     @Override
-    public void clear(int rows) {
-        attributes.clear();
-        events.clear();
-        links.clear();
-        statuses = 0;
-        hasTimeOutOfRange = false;
-    }
-
-    @Override
-    public void read(int from, int end) throws MalformedRequestException {
+    void read(int from, int end) throws MalformedRequestException {
         int i = rows.begin(end - from);
-        forget(i);
-        walk(i, walkUsual(i, from, end), end);
-        attributes.end();
-        readStatus(i);
+        readFields(i, from, end);
         if (rows.isTooLarge(end - from)) {
-            cut(i);
+            cut(i, 0, name, state, statusMessage);
         }
         judge(i);
         long time = judgeTimes(i);
-        eventsEnd[i] = events.count();
-        linksEnd[i] = links.count();
         // The trace id and the span id identify a span.
         rows.end(true, time, from, end);
     }
 
     @Override
-    public AttributeLists attributes() {
-        return attributes;
+    void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
+        readFields(to, from, end);
     }
 
-    @Override
-    public void readAgain(int i, int to, int from, int end) throws MalformedRequestException {
-        forget(to);
-        walk(to, walkUsual(to, from, end), end);
+    private void readFields(int i, int from, int end) throws MalformedRequestException {
+        forget(i);
+        walk(i, walkUsual(i, from, end), end);
         attributes.end();
-        readStatus(to);
-        eventsEnd[to] = events.count();
-        linksEnd[to] = links.count();
-    }
-
-    /// Shortens a span that is too large for a message.
-    private void cut(int i) {
-        row.lengths.clear();
-        attributes.addLengths(row.lengths);
-        events.attributes.addLengths(row.lengths);
-        links.attributes.addLengths(row.lengths);
-        row.lengths.add(name[i]);
-        row.lengths.add(state[i]);
-        row.lengths.add(statusMessage[i]);
-        rows.cutLongest();
-        name[i] = row.shortened(name[i]);
-        state[i] = row.shortened(state[i]);
-        statusMessage[i] = row.shortened(statusMessage[i]);
+        readStatus(i);
+        events.endRow(i);
+        links.endRow(i);
     }
 
     /// Sets the fields of a row to 0, the value of absent fields.
@@ -177,16 +122,14 @@ final class SpanReader implements RowReader {
             at += 10;
         }
         if (end - at >= 2 && bytes[at] == SpanTag.TRACE_STATE) {
-            at = wire.pass(at + 1, end);
-            state[i] = wire.content(at);
+            at = wire.slice(at + 1, end, state, i);
         }
         if (end - at >= 10 && bytes[at] == SpanTag.PARENT_SPAN_ID && bytes[at + 1] == 8) {
             parent[i] = Slice.of(at + 2, 8);
             at += 10;
         }
         if (end - at >= 2 && bytes[at] == SpanTag.NAME) {
-            at = wire.pass(at + 1, end);
-            name[i] = wire.content(at);
+            at = wire.slice(at + 1, end, name, i);
         }
         if (end - at >= 2 && bytes[at] == SpanTag.KIND && bytes[at + 1] >= 0) {
             kind[i] = bytes[at + 1];
@@ -220,113 +163,34 @@ final class SpanReader implements RowReader {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case SpanTag.TRACE_ID -> {
-                    trace[i] = wire.slice(at, end);
-                    at = Slice.end(trace[i]);
-                }
-                case SpanTag.SPAN_ID -> {
-                    span[i] = wire.slice(at, end);
-                    at = Slice.end(span[i]);
-                }
-                case SpanTag.TRACE_STATE -> {
-                    state[i] = wire.slice(at, end);
-                    at = Slice.end(state[i]);
-                }
-                case SpanTag.PARENT_SPAN_ID -> {
-                    parent[i] = wire.slice(at, end);
-                    at = Slice.end(parent[i]);
-                }
-                case SpanTag.NAME -> {
-                    name[i] = wire.slice(at, end);
-                    at = Slice.end(name[i]);
-                }
-                case SpanTag.KIND -> {
-                    kind[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case SpanTag.START_TIME_UNIX_NANO -> {
-                    start[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
-                case SpanTag.END_TIME_UNIX_NANO -> {
-                    finish[i] = wire.fixed64(at, end);
-                    at += 8;
-                }
+                case SpanTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
+                case SpanTag.SPAN_ID -> at = wire.slice(at, end, span, i);
+                case SpanTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
+                case SpanTag.PARENT_SPAN_ID -> at = wire.slice(at, end, parent, i);
+                case SpanTag.NAME -> at = wire.slice(at, end, name, i);
+                case SpanTag.KIND -> at = wire.varint(at, end, kind, i);
+                case SpanTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, start, i);
+                case SpanTag.END_TIME_UNIX_NANO -> at = wire.fixed64(at, end, finish, i);
                 case SpanTag.ATTRIBUTES -> at = attributes.addRun(SpanTag.ATTRIBUTES, at, end);
-                case SpanTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    droppedAttributes[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case SpanTag.EVENTS -> {
-                    long event = wire.slice(at, end);
-                    at = Slice.end(event);
-                    events.read(event);
-                }
-                case SpanTag.DROPPED_EVENTS_COUNT -> {
-                    droppedEvents[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
-                case SpanTag.LINKS -> {
-                    long link = wire.slice(at, end);
-                    at = Slice.end(link);
-                    links.read(link);
-                }
-                case SpanTag.DROPPED_LINKS_COUNT -> {
-                    droppedLinks[i] = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
+                case SpanTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, droppedAttributes, i);
+                case SpanTag.EVENTS -> at = events.read(wire.slice(at, end));
+                case SpanTag.DROPPED_EVENTS_COUNT -> at = wire.varint(at, end, droppedEvents, i);
+                case SpanTag.LINKS -> at = links.read(wire.slice(at, end));
+                case SpanTag.DROPPED_LINKS_COUNT -> at = wire.varint(at, end, droppedLinks, i);
                 case SpanTag.STATUS -> {
                     long part = wire.slice(at, end);
                     at = Slice.end(part);
-                    status = row.mergeMember(SPAN, "status", status, part);
+                    status = row.check.merge(OtlpMessages.STATUS, status, part, 0);
                 }
-                case SpanTag.FLAGS -> {
-                    flags[i] = wire.fixed32(at, end);
-                    at += 4;
-                }
+                case SpanTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
                 default -> at = wire.skip(head, end);
             }
         }
     }
 
     @Override
-    public void check(int i, long message) throws MalformedRequestException {
-        row.check.memberOf(SCOPE, "spans", message);
-    }
-
-    @Override
-    public void truncate(int count) {
-        attributes.truncate(count);
-        events.truncate(count == 0 ? 0 : eventsEnd[count - 1]);
-        links.truncate(count == 0 ? 0 : linksEnd[count - 1]);
-    }
-
-    @Override
-    public long innerBytes() {
-        return (long) InnerRows.BYTES * (events.count() + links.count())
-                + attributes.textBytes()
-                + events.attributes.textBytes()
-                + links.attributes.textBytes();
-    }
-
-    @Override
-    public int longestList() {
-        return Math.max(
-                attributes.longest(), Math.max(events.attributes.longest(), links.attributes.longest()));
-    }
-
-    @Override
-    public void finish(int count) throws MalformedRequestException {
-        attributes.read();
-        events.attributes.read();
-        links.attributes.read();
-        for (int i = 0; i < count; i++) {
-            rows.mend(
-                    i,
-                    attributes.mends(i)
-                            | events.mends(i == 0 ? 0 : eventsEnd[i - 1], eventsEnd[i])
-                            | links.mends(i == 0 ? 0 : linksEnd[i - 1], linksEnd[i]));
-        }
+    void check(int i, long message) throws MalformedRequestException {
+        row.check.message(OtlpMessages.SPAN, message, 0);
     }
 
     /// @return when the span happened; 0 if it has no time
@@ -354,33 +218,25 @@ final class SpanReader implements RowReader {
     }
 
     private void readStatus(int i) throws MalformedRequestException {
-        int code = 0;
-        long message = 0;
+        statusCode[i] = 0;
+        statusMessage[i] = 0;
         int end = Slice.end(status);
         int at = Slice.at(status);
         while (at < end) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
             switch (Wire.tag(head)) {
-                case StatusTag.MESSAGE -> {
-                    message = wire.slice(at, end);
-                    at = Slice.end(message);
-                }
-                case StatusTag.CODE -> {
-                    code = (int) wire.varint(at, end);
-                    at = wire.next;
-                }
+                case StatusTag.MESSAGE -> at = wire.slice(at, end, statusMessage, i);
+                case StatusTag.CODE -> at = wire.varint(at, end, statusCode, i);
                 default -> at = wire.skip(head, end);
             }
         }
-        statusCode[i] = code;
-        statusMessage[i] = message;
         long bit = 1L << i;
         statuses = status == 0 ? statuses & ~bit : statuses | bit;
     }
 
     @Override
-    public void store(Columns to, int count) {
+    void store(Columns to, int count) {
         SpanColumns out = (SpanColumns) to;
         byte[] bytes = wire.bytes();
         long mendedBefore = out.mendedTexts();
@@ -388,7 +244,8 @@ final class SpanReader implements RowReader {
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
         events.store(out.events);
         links.store(out.links);
-        addInner(count);
+        events.addTo(rows, count, EVENTS_TAG);
+        links.addTo(rows, count, LINKS_TAG);
 
         long all = Column.all(count);
         out.traceId.append(bytes, trace, 0, all, count);
@@ -398,12 +255,8 @@ final class SpanReader implements RowReader {
         out.flags.append(flags, 0, all, count);
         out.name.append(bytes, name, count, names);
         out.kind.append(kind, 0, all, count);
-        if (hasTimeOutOfRange) {
-            row.clearOutOfRange(start, count);
-            row.clearOutOfRange(finish, count);
-        }
-        row.times.see(start, count);
-        row.times.see(finish, count);
+        keepTimes(start, count);
+        keepTimes(finish, count);
         out.startTime.appendTimes(start, 0, count);
         out.endTime.appendTimes(finish, 0, count);
         out.statusCode.append(statusCode, 0, statuses & all, count);
@@ -414,8 +267,8 @@ final class SpanReader implements RowReader {
         out.droppedAttributes.append(droppedAttributes, 0, all, count);
         out.droppedEvents.append(droppedEvents, 0, all, count);
         out.droppedLinks.append(droppedLinks, 0, all, count);
-        out.events.list.append(eventsEnd, all, count);
-        out.links.list.append(linksEnd, all, count);
+        out.events.list.append(events.ends, all, count);
+        out.links.list.append(links.ends, all, count);
         if (out.mendedTexts() != mendedBefore) {
             noteMended(count);
         }
@@ -456,8 +309,7 @@ final class SpanReader implements RowReader {
                 fingerprint.add(itsSpan, 0);
                 row.addOptional(PARENT_TAG, parent[i]);
             }
-            rows.high[i] = fingerprint.stateHigh();
-            rows.low[i] = fingerprint.stateLow();
+            fingerprint.save(rows.high, rows.low, i);
         }
         fingerprint.add(NAME_TAG, bytes, name, 0, 0, count, rows.high, rows.low, names);
         row.addOptional(STATE_TAG, state, count, rows.high, rows.low, otherTexts);
@@ -469,32 +321,14 @@ final class SpanReader implements RowReader {
         return (long) upper << 32 | lower & 0xffffffffL;
     }
 
-    /// Adds the events and links to the fingerprints of their spans. They must have been stored.
-    private void addInner(int count) {
-        if (events.count() + links.count() == 0) {
-            return;
-        }
-        int event = 0;
-        int link = 0;
-        for (int i = 0; i < count; i++) {
-            fingerprint.resume(rows.high[i], rows.low[i]);
-            events.addTo(fingerprint, EVENTS_TAG, event, eventsEnd[i]);
-            links.addTo(fingerprint, LINKS_TAG, link, linksEnd[i]);
-            event = eventsEnd[i];
-            link = linksEnd[i];
-            rows.high[i] = fingerprint.stateHigh();
-            rows.low[i] = fingerprint.stateLow();
-        }
-    }
-
     private void noteMended(int count) {
         for (int i = 0; i < count; i++) {
             if (row.isMended(state[i])
                     || row.isMended(name[i])
                     || row.isMended(statusMessage[i])
                     || attributes.isMended(i)
-                    || events.isMended(i == 0 ? 0 : eventsEnd[i - 1], eventsEnd[i])
-                    || links.isMended(i == 0 ? 0 : linksEnd[i - 1], linksEnd[i])) {
+                    || events.isMended(i)
+                    || links.isMended(i)) {
                 rows.mend(i, MendReason.UTF8.bit());
             }
         }

@@ -4,10 +4,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.MetricKind;
 import io.openwit.wire.otlp.wire.Tags.DataTag;
 import io.openwit.wire.otlp.wire.Tags.EntryTag;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
-import io.openwit.wire.otlp.wire.Tags.MetricTag;
 import io.openwit.wire.otlp.wire.Tags.NumberTag;
 import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Tags.SpanTag;
@@ -77,7 +77,7 @@ public final class NothingUnderstood {
 
     private boolean hasRow(int length) {
         try {
-            return firstRow(0, 0, length) != 0;
+            return firstRow(0, Slice.of(0, length)) != 0;
         } catch (MalformedRequestException _) {
             return false;
         }
@@ -93,27 +93,19 @@ public final class NothingUnderstood {
     /// or none of these fields.
     private @Nullable Signal signalOf(int from, int end) {
         try {
-            long row = firstRow(0, from, end);
+            long row = firstRow(0, Slice.of(from, end - from));
             return row == 0 ? null : signalOfRow(Slice.at(row), Slice.end(row));
         } catch (MalformedRequestException _) {
             return null; // a request of no signal
         }
     }
 
-    private long firstRow(int level, int from, int end) throws MalformedRequestException {
-        int at = from;
-        while (at < end) {
-            long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (Wire.tag(head) == TO_ROWS[level]) {
-                long inner = wire.slice(at, end);
-                at = Slice.end(inner);
-                long row = level == TO_ROWS.length - 1 ? inner : firstRow(level + 1, Slice.at(inner), at);
-                if (Slice.length(row) != 0) {
-                    return row;
-                }
-            } else {
-                at = wire.skip(head, end);
+    private long firstRow(int level, long message) throws MalformedRequestException {
+        int tag = TO_ROWS[level];
+        for (long inner = wire.first(tag, message); inner != 0; inner = wire.after(inner, tag, message)) {
+            long row = level == TO_ROWS.length - 1 ? inner : firstRow(level + 1, inner);
+            if (Slice.length(row) != 0) {
+                return row;
             }
         }
         return 0;
@@ -136,11 +128,7 @@ public final class NothingUnderstood {
                 // In a metric, these two are the name and the description.
                 case SpanTag.TRACE_ID -> firstText = Slice.length(wire.slice(content, end));
                 case SpanTag.SPAN_ID -> secondText = Slice.length(wire.slice(content, end));
-                case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM,
-                        MetricTag.SUMMARY ->
-                    hasPoint |= hasPoint(wire.slice(content, end));
-                default -> {
-                }
+                default -> hasPoint |= MetricKind.ofTag(Wire.tag(head)) != null && hasPoint(wire.slice(content, end));
             }
         }
         if (firstText < 0) {
@@ -155,19 +143,10 @@ public final class NothingUnderstood {
     /// Whether a message is the data of a metric: its first field 1 is a point with a time.
     private boolean hasPoint(long data) {
         try {
-            int at = Slice.at(data);
-            int end = Slice.end(data);
-            while (at < end) {
-                long head = wire.head(at, end);
-                if (Wire.tag(head) == DataTag.DATA_POINTS) {
-                    return hasPointTime(wire.slice(Wire.behind(head), end));
-                }
-                at = wire.skip(head, end);
-            }
+            return hasPointTime(wire.first(DataTag.DATA_POINTS, data));
         } catch (MalformedRequestException _) {
-            // The bytes are no message, but a text.
+            return false; // the bytes are no message, but a text
         }
-        return false;
     }
 
     private boolean hasPointTime(long point) throws MalformedRequestException {

@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The messages of OTLP as a table with the JSON name, the number and the kind of each field.
@@ -82,26 +83,7 @@ public final class OtlpMessages {
             boolean repeated,
             boolean oneof,
             Map<String, Integer> enumNumbers,
-            @Nullable MessageType message) {
-
-        private Field withName(String other) {
-            byte[] bytes = other.getBytes(UTF_8);
-            return new Field(
-                    other,
-                    bytes,
-                    JsonMembers.head(bytes, 0, bytes.length),
-                    JsonText.Tokens.of('"' + other + "\":"),
-                    place,
-                    number,
-                    kind,
-                    tag,
-                    bit,
-                    repeated,
-                    oneof,
-                    enumNumbers,
-                    message);
-        }
-    }
+            @Nullable MessageType message) {}
 
     /// A message type with its fields. It does not change after the table has been built.
     public static final class MessageType {
@@ -139,18 +121,14 @@ public final class OtlpMessages {
             }
         }
 
-        @Nullable Field find(String name) {
-            for (Field field : slots) {
-                if (field != null && field.name.equals(name)) {
-                    return field;
-                }
-            }
-            return null;
-        }
-
         /// The field with this number; null if there is none.
         public @Nullable Field field(int number) {
             return number >= 0 && number <= MAX_NUMBER ? byNumber[number] : null;
+        }
+
+        /// The type of the submessage with this tag, which must exist.
+        public MessageType inside(int tag) {
+            return Objects.requireNonNull(byNumber[tag >>> 3].message);
         }
 
         int count() {
@@ -193,28 +171,28 @@ public final class OtlpMessages {
                 boolean oneof,
                 Map<String, Integer> enumNumbers,
                 @Nullable MessageType message) {
-            byte[] nameBytes = name.getBytes(UTF_8);
-            Field field = new Field(
-                    name,
-                    nameBytes,
-                    JsonMembers.head(nameBytes, 0, nameBytes.length),
-                    JsonText.Tokens.of('"' + name + "\":"),
-                    places++,
-                    number,
-                    kind,
-                    number << 3 | (repeated ? 2 : kind.wireType),
-                    1L << count,
-                    repeated,
-                    oneof,
-                    enumNumbers,
-                    message);
-            enter(field);
             String protoName =
                     UPPER_CASE.matcher(name).replaceAll(letter -> "_" + letter.group().toLowerCase(Locale.ROOT));
-            if (!protoName.equals(name)) {
-                enter(field.withName(protoName));
+            // The name in lowerCamelCase comes last, so that it is the one that the number leads to.
+            for (String spelling : Stream.of(protoName, name).distinct().toList()) {
+                byte[] nameBytes = spelling.getBytes(UTF_8);
+                byNumber[number] = new Field(
+                        spelling,
+                        nameBytes,
+                        JsonMembers.head(nameBytes, 0, nameBytes.length),
+                        JsonText.Tokens.of('"' + spelling + "\":"),
+                        places,
+                        number,
+                        kind,
+                        number << 3 | (repeated ? 2 : kind.wireType),
+                        1L << count,
+                        repeated,
+                        oneof,
+                        enumNumbers,
+                        message);
+                enter(byNumber[number]);
             }
-            byNumber[number] = field;
+            places++;
             count++;
             return this;
         }
@@ -257,21 +235,21 @@ public final class OtlpMessages {
             .many(3, "idKeys", STRING)
             .many(4, "descriptionKeys", STRING);
 
-    private static final MessageType RESOURCE = new MessageType()
+    public static final MessageType RESOURCE = new MessageType()
             .many(1, "attributes", KEY_VALUE)
             .one(2, "droppedAttributesCount", UINT32)
             .many(3, "entityRefs", ENTITY_REF);
 
     /// The field `entityRefs` of Resource.
-    public static final Field ENTITY_REFS = Objects.requireNonNull(RESOURCE.find("entityRefs"));
+    public static final Field ENTITY_REFS = Objects.requireNonNull(RESOURCE.field(3));
 
-    private static final MessageType SCOPE = new MessageType()
+    public static final MessageType SCOPE = new MessageType()
             .one(1, "name", STRING)
             .one(2, "version", STRING)
             .many(3, "attributes", KEY_VALUE)
             .one(4, "droppedAttributesCount", UINT32);
 
-    private static final MessageType LOG_RECORD = new MessageType()
+    public static final MessageType LOG_RECORD = new MessageType()
             .one(1, "timeUnixNano", FIXED64)
             .one(11, "observedTimeUnixNano", FIXED64)
             .one(2, "severityNumber", OtlpEnums.SEVERITY_NUMBER)
@@ -287,7 +265,7 @@ public final class OtlpMessages {
     public static final MessageType STATUS =
             new MessageType().one(2, "message", STRING).one(3, "code", OtlpEnums.STATUS_CODE);
 
-    private static final MessageType SPAN = new MessageType()
+    public static final MessageType SPAN = new MessageType()
             .one(1, "traceId", HEX)
             .one(2, "spanId", HEX)
             .one(3, "traceState", STRING)
@@ -351,7 +329,7 @@ public final class OtlpMessages {
             .one(11, "min", DOUBLE)
             .one(12, "max", DOUBLE);
 
-    private static final MessageType BUCKETS =
+    public static final MessageType BUCKETS =
             new MessageType().one(1, "offset", SINT32).many(2, "bucketCounts", UINT64);
 
     private static final MessageType EXPONENTIAL_POINT = new MessageType()
@@ -379,7 +357,7 @@ public final class OtlpMessages {
             .many(6, "quantileValues", new MessageType().one(1, "quantile", DOUBLE).one(2, "value", DOUBLE))
             .one(8, "flags", UINT32);
 
-    private static final MessageType METRIC = new MessageType()
+    public static final MessageType METRIC = new MessageType()
             .one(1, "name", STRING)
             .one(2, "description", STRING)
             .one(3, "unit", STRING)

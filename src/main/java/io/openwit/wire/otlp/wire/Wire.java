@@ -16,7 +16,7 @@ import java.util.Arrays;
 ///     long head = wire.head(at, end);
 ///     at = Wire.behind(head);
 ///     switch (Wire.tag(head)) {
-///         case MetricTag.NAME -> { name = wire.slice(at, end); at = Slice.end(name); }
+///         case SpanTag.NAME -> at = wire.slice(at, end, names, i);
 ///         …
 ///         default -> at = wire.skip(head, end);
 ///     }
@@ -224,6 +224,52 @@ public final class Wire {
             throw malformed("a number is truncated", at);
         }
         return LittleEndian.getInt(buf, at);
+    }
+
+    /// Reads a field of the `i`th row into the array that has this field for a block of rows, as do the next three
+    /// methods.
+    ///
+    /// @return the position after the field
+    public int slice(int at, int end, long[] to, int i) throws MalformedRequestException {
+        int behind = pass(at, end);
+        to[i] = content(behind);
+        return behind;
+    }
+
+    public int varint(int at, int end, int[] to, int i) throws MalformedRequestException {
+        to[i] = (int) varint(at, end);
+        return next;
+    }
+
+    public int fixed64(int at, int end, long[] to, int i) throws MalformedRequestException {
+        to[i] = fixed64(at, end);
+        return at + 8;
+    }
+
+    public int fixed32(int at, int end, int[] to, int i) throws MalformedRequestException {
+        to[i] = fixed32(at, end);
+        return at + 4;
+    }
+
+    /// The content of the first field of a message with this tag, which must have a length; 0 if there is none.
+    public long first(int tag, long message) throws MalformedRequestException {
+        return find(tag, Slice.at(message), Slice.end(message));
+    }
+
+    /// Like [#first], for the fields after the one with the content `before`.
+    public long after(long before, int tag, long message) throws MalformedRequestException {
+        return find(tag, Slice.end(before), Slice.end(message));
+    }
+
+    private long find(int tag, int from, int end) throws MalformedRequestException {
+        for (int at = from; at < end;) {
+            long head = head(at, end);
+            if (tag(head) == tag) {
+                return slice(behind(head), end);
+            }
+            at = skip(head, end);
+        }
+        return 0;
     }
 
     /// Skips a field whose head has been read.

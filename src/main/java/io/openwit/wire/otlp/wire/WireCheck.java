@@ -4,7 +4,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.wire.OtlpMessages.Field;
 import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import java.util.Objects;
 
 /// Checks that a message is well formed, without storing any of it. Not thread-safe.
 ///
@@ -22,24 +21,24 @@ public final class WireCheck {
         this.maxDepth = maxDepth;
     }
 
-    /// @param depth nesting depth of the value itself
-    public void anyValue(long value, int depth) throws MalformedRequestException {
-        message(OtlpMessages.ANY_VALUE, Slice.at(value), Slice.end(value), depth - 1);
+    /// @param depth number of AnyValues around the message
+    public void message(MessageType type, long content, int depth) throws MalformedRequestException {
+        message(type, Slice.at(content), Slice.end(content), depth);
     }
 
-    /// @param depth nesting depth of the values in the array or kvlist
-    public void nested(byte letter, long value, int depth) throws MalformedRequestException {
-        MessageType type = member(OtlpMessages.ANY_VALUE, letter == 'a' ? "arrayValue" : "kvlistValue");
-        message(type, Slice.at(value), Slice.end(value), depth - 1);
-    }
-
-    public void scope(Signal signal, long scope) throws MalformedRequestException {
-        message(member(ofScope(signal), "scope"), Slice.at(scope), Slice.end(scope), 0);
-    }
-
-    /// Checks a submessage, such as the status of a span or the buckets of a metric point.
-    public void memberOf(MessageType owner, String name, long content) throws MalformedRequestException {
-        message(member(owner, name), Slice.at(content), Slice.end(content), 0);
+    /// Merges two parts of a submessage. Each part must be well formed on its own.
+    ///
+    /// @param first 0 if there is no first part yet
+    /// @param depth number of AnyValues around the submessage
+    public long merge(MessageType type, long first, long second, int depth) throws MalformedRequestException {
+        if (first == 0) {
+            return second;
+        }
+        if (!wire.isMerged(first)) {
+            message(type, first, depth);
+        }
+        message(type, second, depth);
+        return wire.merge(first, second);
     }
 
     /// Whether a request is well formed.
@@ -58,26 +57,6 @@ public final class WireCheck {
         unknown.clear();
         isRequest(signal, from, end);
         return unknown;
-    }
-
-    public static MessageType ofResource(Signal signal) {
-        return switch (signal) {
-            case LOGS -> member(OtlpMessages.request(signal), "resourceLogs");
-            case TRACES -> member(OtlpMessages.request(signal), "resourceSpans");
-            case METRICS -> member(OtlpMessages.request(signal), "resourceMetrics");
-        };
-    }
-
-    public static MessageType ofScope(Signal signal) {
-        return switch (signal) {
-            case LOGS -> member(ofResource(signal), "scopeLogs");
-            case TRACES -> member(ofResource(signal), "scopeSpans");
-            case METRICS -> member(ofResource(signal), "scopeMetrics");
-        };
-    }
-
-    public static MessageType member(MessageType owner, String name) {
-        return Objects.requireNonNull(Objects.requireNonNull(owner.find(name), name).message(), name);
     }
 
     /// @param depth number of AnyValues around the message

@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import java.util.Locale;
+import io.openwit.wire.otlp.wire.MetricKind;
 
 /// Writes rows as data points, and the Gauge, Sum or other message that holds them: the reverse of `PointReader`.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
 final class PointWriter implements RowWriter, SharedMessage {
-    private static final Type[] TYPES = Type.values();
+    private static final MetricKind[] TYPES = MetricKind.values();
 
     private final FieldWriter out;
     private final AttributesWriter attributes;
@@ -42,25 +42,7 @@ final class PointWriter implements RowWriter, SharedMessage {
     private final OpenedColumn types;
 
     /// The type of the open metric.
-    private Type openType = Type.GAUGE;
-
-    /// The values of the column `type`.
-    private enum Type {
-        GAUGE(5),
-        SUM(7),
-        HISTOGRAM(9),
-        EXPONENTIAL_HISTOGRAM(10),
-        SUMMARY(11);
-
-        /// The number of the field in a Metric.
-        private final int number;
-
-        private final String label = name().toLowerCase(Locale.ROOT);
-
-        Type(int number) {
-            this.number = number;
-        }
-    }
+    private MetricKind openType = MetricKind.GAUGE;
 
     PointWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
         this.out = out;
@@ -101,12 +83,12 @@ final class PointWriter implements RowWriter, SharedMessage {
     @Override
     public int open(int row) throws MalformedRequestException {
         openType = typeOf(row);
-        return out.openMessage(openType.number);
+        return out.openMessage(openType.tag >>> 3);
     }
 
-    private Type typeOf(int row) throws MalformedRequestException {
+    private MetricKind typeOf(int row) throws MalformedRequestException {
         String label = type.isNull(row) ? "" : new String(type.bytes(), type.from(row), type.length(row), UTF_8);
-        for (Type known : TYPES) {
+        for (MetricKind known : TYPES) {
             if (known.label.equals(label)) {
                 return known;
             }

@@ -36,8 +36,9 @@ class OtlpMessagesTest {
         assertThat(table.count()).as(descriptor.getFullName()).isEqualTo(descriptor.getFields().size());
         for (FieldDescriptor expected : descriptor.getFields()) {
             String where = expected.getFullName();
-            Field field = table.find(expected.getJsonName());
+            Field field = table.field(expected.getNumber());
             assertThat(field).as(where).isNotNull();
+            assertThat(field.name()).as(where).isEqualTo(expected.getJsonName());
             assertThat(field.number()).as(where).isEqualTo(expected.getNumber());
             assertThat(field.repeated()).as(where).isEqualTo(expected.isRepeated());
             assertThat(field.oneof()).as(where).isEqualTo(expected.getRealContainingOneof() != null);
